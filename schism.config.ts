@@ -2,7 +2,7 @@
  * What `.ci/run` plays with `schism ci`: every past finding again, the correct build of every reference system with
  * faults, and in containers a known answer and a system that keeps its promise.
  */
-import type { CiOptions } from './harness/ci/config.ts'
+import type { CiOptions } from './harness/commands/ci/config.ts'
 
 const reference = [
   'aurora',

@@ -3,10 +3,10 @@
  * until the first violation. Each of the twenty repetitions starts a fresh campaign.
  */
 
-import { loadCatalog } from '../harness/catalog.ts'
-import { drawRun } from '../harness/hunt/draw.ts'
-import { listTraits, SeedChooser } from '../harness/hunt/seed-chooser.ts'
+import { loadCatalog } from '../harness/base/catalog.ts'
 import { runInMemory } from '../harness/run/simulate.ts'
+import { drawRun } from '../harness/search/hunt/draw.ts'
+import { listTraits, SeedChooser } from '../harness/search/hunt/seed-chooser.ts'
 import { formatTable, median } from './measure.ts'
 
 const REPETITIONS = 20

@@ -7,7 +7,7 @@
 
 import { unlimited } from '../checkers/core/checker.ts'
 import { type History, HistoryBuilder, INVOKE } from '../checkers/core/history/history.ts'
-import { loadCatalog } from '../harness/catalog.ts'
+import { loadCatalog } from '../harness/base/catalog.ts'
 import {
   createQueueService,
   createRegisterService,

@@ -4,8 +4,8 @@
  * controller spends watching for new processes.
  */
 import { setTimeout } from 'node:timers/promises'
-import { loadCatalog } from '../harness/catalog.ts'
-import type { RunningCluster } from '../harness/cluster/cluster.ts'
+import type { RunningCluster } from '../harness/backends/cluster.ts'
+import { loadCatalog } from '../harness/base/catalog.ts'
 import { withCluster } from './cluster.ts'
 import { formatTable, median, startCpuClock } from './measure.ts'
 

@@ -1,6 +1,6 @@
 /** A cluster of containers for a benchmark, with the system's default options. */
-import type { RunningCluster } from '../harness/cluster/cluster.ts'
-import { dockerCluster } from '../harness/cluster/docker/docker.ts'
+import type { RunningCluster } from '../harness/backends/cluster.ts'
+import { dockerCluster } from '../harness/backends/docker/docker.ts'
 import type { Ability } from '../harness/plugin/capabilities/abilities.ts'
 import type { System } from '../harness/plugin/system.ts'
 

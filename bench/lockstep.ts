@@ -6,8 +6,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { withTempFolder } from '../harness/cluster/docker/temp-folder.ts'
-import { pathInPackage } from '../harness/version.ts'
+import { withTempFolder } from '../harness/base/temp-folder.ts'
+import { pathInPackage } from '../harness/base/version.ts'
 import { formatTable } from './measure.ts'
 
 const TICKS_PER_SECOND = 100

@@ -7,7 +7,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { serve } from '../harness/serve/server.ts'
+import { serve } from '../harness/commands/serve/server.ts'
 import { INDEX_FILE, RunIndex } from '../results/archive/index.ts'
 import { readRunRow } from '../results/archive/row.ts'
 import { files, listRuns } from '../results/store.ts'

@@ -7,11 +7,12 @@
  * Uses CPU time, so that other load on the machine does not count. The time covers planning, cluster start-up, the run, its
  * final reads and checking. Results are medians of several rounds, after one warm-up round.
  */
-import { loadCatalog } from '../harness/catalog.ts'
-import { Scheduler } from '../harness/cluster/sim/scheduler.ts'
-import { drawRun, type Hunt } from '../harness/hunt/draw.ts'
+
+import { Scheduler } from '../harness/backends/shared/simulated/scheduler.ts'
+import { loadCatalog } from '../harness/base/catalog.ts'
 import { planRun } from '../harness/run/plan.ts'
 import { runInMemory, type SimulatedRun } from '../harness/run/simulate.ts'
+import { drawRun, type Hunt } from '../harness/search/hunt/draw.ts'
 import { formatTable, median, startCpuClock } from './measure.ts'
 
 const SYSTEM = 'raft'

@@ -4,7 +4,7 @@
  * this Linux host.
  */
 import { Redis } from 'ioredis'
-import { monotonicMs } from '../harness/clock.ts'
+import { monotonicMs } from '../harness/base/clock.ts'
 import type { System } from '../harness/plugin/system.ts'
 import redisSentinel from '../systems/redis/redis-sentinel/index.ts'
 import { withCluster } from './cluster.ts'

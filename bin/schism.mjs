@@ -32,5 +32,5 @@ if (!existsSync(entry)) {
   const { build } = await import('../scripts/setup.mjs')
   build()
 }
-uncaught = await import(new URL('uncaught.js', entry).href)
+uncaught = await import(new URL('base/uncaught.js', entry).href)
 await import(entry.href)

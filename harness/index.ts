@@ -14,13 +14,19 @@ export {
   implies,
 } from '../checkers/shared/promises.ts'
 export type { PlannedEpisode, Schedule, Trigger } from '../results/schedule.ts'
-export type { CiOptions } from './ci/config.ts'
-export { defineFault, defineSystem, defineTemplate, defineWorkload } from './define.ts'
-export { BrokenClient, DefiniteError, MalformedAnswer, Refused, UsageError } from './errors.ts'
+export {
+  type ErrorName,
+  errorCodes,
+  isDefinite,
+  refusal,
+} from './backends/shared/node/message-errors.ts'
+export { defineSimulation, type Simulation } from './backends/shared/node/simulation.ts'
+export { defineFault, defineSystem, defineTemplate, defineWorkload } from './base/define.ts'
+export { BrokenClient, DefiniteError, MalformedAnswer, Refused, UsageError } from './base/errors.ts'
+export { defineDriver } from './base/npm.ts'
+export { random } from './base/random.ts'
+export type { CiOptions } from './commands/ci/config.ts'
 export { type CheckerDeclaration, defineChecker } from './judge/define-checker.ts'
-export { type ErrorName, errorCodes, isDefinite, refusal } from './node/message-errors.ts'
-export { defineSimulation, type Simulation } from './node/simulation.ts'
-export { defineDriver } from './npm.ts'
 export type * from './plugin/assertions.ts'
 export type * from './plugin/capabilities/abilities.ts'
 export type * from './plugin/capabilities/breakpoints.ts'
@@ -51,15 +57,14 @@ export type * from './plugin/system.ts'
 export type * from './plugin/template.ts'
 export type * from './plugin/topology.ts'
 export type * from './plugin/workload.ts'
-export { random } from './random.ts'
-export { defineNodeFault, type NodeFault, targetsOnly } from './schedule/node-fault.ts'
+export { defineNodeFault, type NodeFault, targetsOnly } from './run/schedule/node-fault.ts'
 export {
   planTargets,
   resolveTargets,
   type Targets,
   targets,
   unknownTargets,
-} from './schedule/targets.ts'
+} from './run/schedule/targets.ts'
 export {
   type ClientSettings,
   type Part,
@@ -67,20 +72,20 @@ export {
   type ProtocolClients,
   protocolClients,
   withParts,
-} from './user-systems/parts.ts'
+} from './targets/parts.ts'
 
 // For built-in plug-ins only.
 
 /** @internal */
-export { bundle } from './bundle.ts'
+export { programContainerSpec } from './backends/shared/node/spec.ts'
 /** @internal */
-export { monotonicMs } from './clock.ts'
+export { bundle } from './base/bundle.ts'
 /** @internal */
-export { programContainerSpec } from './node/spec.ts'
+export { monotonicMs } from './base/clock.ts'
 /** @internal */
-export { compilePattern, findPatternProblem } from './patterns.ts'
+export { compilePattern, findPatternProblem } from './base/patterns.ts'
 /** @internal */
-export { isNotStarted, killTree, processGroupOptions } from './platform.ts'
+export { isNotStarted, killTree, processGroupOptions } from './base/platform.ts'
 /** @internal */
 export {
   expandNames,
@@ -88,4 +93,4 @@ export {
   maxTargetCount,
   minorityOf,
   unknownEndpoints,
-} from './schedule/targets.ts'
+} from './run/schedule/targets.ts'

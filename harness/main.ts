@@ -1,5 +1,5 @@
 /** Entry point of the command line. */
-import { runCommandLine } from './command-line.ts'
+import { runCommandLine } from './cli/command-line.ts'
 
 process.exitCode = await runCommandLine(process.argv.slice(2), (code) => process.exit(code))
 // Open handles, such as a driver's socket, must not keep the process alive.

@@ -8,7 +8,7 @@ import { builtinModules } from 'node:module'
 import { basename, dirname, join, normalize } from 'node:path/posix'
 import { describe, expect, test } from 'vitest'
 import { withForwardSlashes } from '../results/platform.ts'
-import { findPlugInFile, listPlugInNames } from './catalog.ts'
+import { findPlugInFile, listPlugInNames } from './base/catalog.ts'
 
 const root = join(withForwardSlashes(import.meta.dirname), '..')
 const folders = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
@@ -55,7 +55,7 @@ const house: Readonly<Record<string, readonly string[]>> = {
   checkers: [],
   results: ['checkers/'],
   harness: ['checkers/', 'results/'],
-  workloads: ['harness/index.ts', 'harness/generators/', 'checkers/'],
+  workloads: ['harness/index.ts', 'harness/run/generators/', 'checkers/'],
   nemesis: ['harness/index.ts'],
   systems: ['harness/index.ts'],
 }
@@ -134,32 +134,22 @@ describe('import rules', () => {
   })
 })
 
-/** Layers, lowest first: each may import from those before it, and from the files directly in `harness/`. */
+/** Layers, lowest first: each may import from those before it. */
 const floors = [
   'plugin',
-  'generators',
-  'node',
-  'cluster',
-  'schedule',
+  'base',
   'judge',
+  'backends',
   'run',
-  'vm',
-  'servers',
-  'compose',
-  'user-systems',
+  'targets',
   'executor',
-  'queue',
-  'minimize',
-  'hunt',
-  'replay',
-  'ci',
-  'campaign',
-  'serve',
+  'search',
+  'commands',
   'library',
   'cli',
 ]
-/** The files directly in `harness/` that may use its folders; all others may use `plugin/` only. */
-const entrances = ['harness/index.ts', 'harness/command-line.ts', 'harness/main.ts']
+/** The only files directly in `harness/`: the public API, and the command. */
+const entrances = ['harness/index.ts', 'harness/main.ts']
 
 const harnessFolder = (path: string): string | undefined => /^harness\/([^/]+)\//.exec(path)?.[1]
 
@@ -294,7 +284,7 @@ describe('access to the outside world', () => {
 
   test('only clock.ts and two parts of worker nodes read a clock', () => {
     const homes = [
-      'harness/clock.ts',
+      'harness/base/clock.ts',
       'systems/workers/shared/journal.ts',
       'systems/workers/shared/locks.ts',
     ]
@@ -305,40 +295,43 @@ describe('access to the outside world', () => {
     only(/\bprocess\.exit\b/, ['harness/main.ts', 'systems/workers/shared/runtime.ts'])
   })
 
-  const platform = ['harness/platform.ts', 'results/platform.ts', 'results/command-line.ts']
+  const platform = ['harness/base/platform.ts', 'results/platform.ts', 'results/command-line.ts']
 
   test('only the platform files, the run record and the Docker code check the operating system', () => {
     const users = product
       .filter(({ folder }) => folders.includes(folder))
       .filter(({ text }) => /\bprocess\.platform\b|\bisWindows\b/.test(withoutComments(text)))
       .map(({ path }) => path)
-      .filter((path) => !path.startsWith('harness/cluster/docker/'))
+      .filter((path) => !/^harness\/backends\/(docker|shared\/engine)\//.test(path))
     // A run records the name of its platform.
     expect(users.toSorted()).toEqual([...platform, 'harness/run/plan.ts'].toSorted())
   })
 
   test('only platform.ts uses process groups and signals, which Windows lacks', () => {
     // The supervisor runs only on Linux.
-    const homes = ['harness/platform.ts', 'harness/cluster/lockstep/supervisor.ts']
+    const homes = ['harness/base/platform.ts', 'harness/backends/lockstep/supervisor.ts']
     only(/\bdetached: |\bprocess\.kill\((?!.*, 0\))|\bconstants\.signals/, homes)
   })
 
   test('outside vm/, only the listed files read /proc or start Linux tools', () => {
-    const docker = ['controller', 'temp-folder', 'base-image']
     const reads = /\bread(File|link)(Sync)?\(['`]\/proc\//
     const starts =
       /\b(execa|spawn|execFile)(Sync)?\(\s*'(\/bin\/)?(bash|sh|tar|ps|cp|rm|which|apt-get)'/
     const users = product
-      .filter(({ path, folder }) => folders.includes(folder) && !path.startsWith('harness/vm/'))
+      .filter(
+        ({ path, folder }) => folders.includes(folder) && !path.startsWith('harness/backends/vm/'),
+      )
       .filter(({ text }) => reads.test(text) || starts.test(text))
       .map(({ path }) => path)
     expect(users.toSorted()).toEqual(
       [
-        ...docker.map((name) => `harness/cluster/docker/${name}.ts`),
-        'harness/cluster/lockstep/host-pids.ts',
-        'harness/cluster/lockstep/stop-folder.ts',
-        'harness/platform.ts',
-        'harness/queue/redis.ts',
+        'harness/backends/shared/engine/base-image.ts',
+        'harness/base/controller.ts',
+        'harness/base/temp-folder.ts',
+        'harness/backends/lockstep/host-pids.ts',
+        'harness/backends/lockstep/stop-folder.ts',
+        'harness/base/platform.ts',
+        'harness/executor/queue/redis.ts',
       ].toSorted(),
     )
   })
@@ -347,10 +340,10 @@ describe('access to the outside world', () => {
   test('only the listed files create symbolic links or quote for a shell', () => {
     only(/\bsymlink(Sync)?\(/, [
       'results/platform.ts',
-      'harness/vm/cache.ts',
-      'harness/cluster/lockstep/stop-folder.ts',
+      'harness/backends/lockstep/servers/cache.ts',
+      'harness/backends/lockstep/stop-folder.ts',
     ])
-    only(/\bquote\b.* from 'shlex'/, ['results/command-line.ts', 'harness/replay/shell.ts'])
+    only(/\bquote\b.* from 'shlex'/, ['results/command-line.ts', 'harness/search/replay/shell.ts'])
   })
 
   test('no product code calls Math.random', () => {
@@ -361,7 +354,7 @@ describe('access to the outside world', () => {
 test('code that also runs in containers works on Node 18, the version in Debian 12', () => {
   const newer = /\.(toSorted|toReversed|toSpliced|with)\(|\b(Object|Map)\.groupBy\b|withResolvers/
   const users = product
-    .filter(({ path }) => /^(systems\/reference|harness\/node)\//.test(path))
+    .filter(({ path }) => /^(systems\/reference|harness\/backends\/shared\/node)\//.test(path))
     .filter(({ text }) => newer.test(withoutComments(text)))
     .map(({ path }) => path)
   expect(users).toEqual([])

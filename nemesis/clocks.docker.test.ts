@@ -4,8 +4,8 @@
  */
 import { Redis } from 'ioredis'
 import { describe, expect, it } from 'vitest'
-import type { RunningCluster } from '../harness/cluster/cluster.ts'
-import { dockerCluster } from '../harness/cluster/docker/docker.ts'
+import type { RunningCluster } from '../harness/backends/cluster.ts'
+import { dockerCluster } from '../harness/backends/docker/docker.ts'
 import type { Cluster, Evidence, Fault, Json, System } from '../harness/index.ts'
 import etcd from '../systems/etcd/index.ts'
 import redisSentinel from '../systems/redis/redis-sentinel/index.ts'

@@ -3,10 +3,10 @@
  * and the data after healing. All tests share one server, so the most destructive ones come last.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { monotonicMs } from '../harness/clock.ts'
-import type { RunningCluster } from '../harness/cluster/cluster.ts'
-import { dockerCluster } from '../harness/cluster/docker/docker.ts'
-import { toyRequest } from '../harness/cluster/docker/testing/toy-cluster.ts'
+import type { RunningCluster } from '../harness/backends/cluster.ts'
+import { dockerCluster } from '../harness/backends/docker/docker.ts'
+import { toyRequest } from '../harness/backends/docker/testing/toy-cluster.ts'
+import { monotonicMs } from '../harness/base/clock.ts'
 import type { Evidence, Fault, Injection, Json } from '../harness/index.ts'
 import { Connection } from '../systems/sql/postgres/connection.ts'
 import postgres from '../systems/sql/postgres/index.ts'

@@ -1,9 +1,9 @@
 /** Tests each network fault and its healing on a real etcd. All tests share one three-member cluster. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { RunningCluster } from '../harness/cluster/cluster.ts'
-import { dockerCluster } from '../harness/cluster/docker/docker.ts'
+import type { RunningCluster } from '../harness/backends/cluster.ts'
+import { dockerCluster } from '../harness/backends/docker/docker.ts'
+import { readOwnOptions } from '../harness/base/options.ts'
 import type { Fault, Json } from '../harness/index.ts'
-import { readOwnOptions } from '../harness/options.ts'
 import etcd from '../systems/etcd/index.ts'
 import bandwidth from './bandwidth.ts'
 import corrupt from './corrupt.ts'

@@ -3,8 +3,8 @@
  * acknowledged writes, and a system that syncs first loses nothing.
  */
 import { describe, expect, it } from 'vitest'
-import type { RunningCluster } from '../harness/cluster/cluster.ts'
-import { withCluster } from '../harness/cluster/docker/testing/toy-cluster.ts'
+import type { RunningCluster } from '../harness/backends/cluster.ts'
+import { withCluster } from '../harness/backends/docker/testing/toy-cluster.ts'
 import type { OptionValues, System } from '../harness/index.ts'
 import nats from '../systems/nats/index.ts'
 import postgres from '../systems/sql/postgres/index.ts'

@@ -7,7 +7,7 @@ import {
   readCounter,
   toySystem,
   withCluster,
-} from '../harness/cluster/docker/testing/toy-cluster.ts'
+} from '../harness/backends/docker/testing/toy-cluster.ts'
 import upgrade from './upgrade.ts'
 
 const packages = ['iputils-ping']

@@ -1,6 +1,6 @@
 /** Tests which versions `upgrade` and `downgrade` choose. `versions.docker.test.ts` tests their effect on containers. */
 import { expect, test } from 'vitest'
-import { loadCatalog } from '../harness/catalog.ts'
+import { loadCatalog } from '../harness/base/catalog.ts'
 import type { Cluster } from '../harness/index.ts'
 import { planRun } from '../harness/run/plan.ts'
 import downgrade from './downgrade.ts'

@@ -1,5 +1,5 @@
 /**
- * Hides the differences in paths and files between Linux, macOS and Windows. `harness/platform.ts` does the same for
+ * Hides the differences in paths and files between Linux, macOS and Windows. `harness/base/platform.ts` does the same for
  * processes; this half is here because the store needs it. Paths that schism records or sends always have forward slashes.
  */
 import { closeSync, fsyncSync, openSync, renameSync, symlinkSync, unlinkSync } from 'node:fs'

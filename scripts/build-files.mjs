@@ -27,7 +27,7 @@ for (const file of listFiles('dist')) {
   if (!hasSource) rmSync(join(root, 'dist', file))
 }
 
-for (const page of ['results/report/page', 'harness/serve/page']) {
+for (const page of ['results/report/page', 'harness/commands/serve/page']) {
   const files = await buildPage(join(root, page))
   const folder = join(root, 'dist', page)
   mkdirSync(folder, { recursive: true })
@@ -35,7 +35,11 @@ for (const page of ['results/report/page', 'harness/serve/page']) {
     writeFileSync(join(folder, name), files[part])
 }
 
-for (const folder of ['harness/cluster/docker', 'harness/cluster/lockstep', 'harness/vm'])
+for (const folder of [
+  'harness/backends/docker',
+  'harness/backends/lockstep',
+  'harness/backends/vm',
+])
   for (const file of listFiles(folder))
     if (/\.(pl|sh|c|h|ld)$|hold\.s$/.test(file) && !file.includes('testing/'))
       cpSync(join(root, folder, file), join(root, 'dist', folder, file))

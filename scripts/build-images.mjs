@@ -5,9 +5,9 @@
  *   node scripts/build-images.mjs
  */
 import { readFileSync } from 'node:fs'
-import { loadCatalog } from '../dist/harness/catalog.js'
-import { openEngine } from '../dist/harness/cluster/docker/engine.js'
-import { prepareImages } from '../dist/harness/cluster/docker/images.js'
+import { openEngine } from '../dist/harness/backends/shared/engine/engine.js'
+import { prepareImages } from '../dist/harness/backends/shared/engine/images.js'
+import { loadCatalog } from '../dist/harness/base/catalog.js'
 
 const { systems } = await loadCatalog()
 const engine = openEngine()

@@ -13,7 +13,7 @@ schism=node_modules/schism/bin/schism.mjs
 # Dockerfile.
 node $schism test etcd --nodes 3 --time-limit 2 --quiet >/dev/null
 node --input-type=module -e "
-  const docker = '$project/node_modules/schism/dist/harness/cluster/docker'
+  const docker = '$project/node_modules/schism/dist/harness/backends/docker'
   const [{ ensureBaseImage }, { openEngine }] = await Promise.all([import(docker + '/base-image.js'), import(docker + '/engine.js')])
   await ensureBaseImage(openEngine(), 'trixie', console.error, new AbortController().signal)"
 docker build -q --network host --force-rm --build-arg BASE=schism/base:trixie -t schism-worker -f node_modules/schism/examples/campaigns/Dockerfile .

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { loadCatalog } from '../harness/catalog.ts'
+import { loadCatalog } from '../harness/base/catalog.ts'
 import { generatedPageNames, generatePage, readPage } from './docs.ts'
 
 test.each(generatedPageNames)(

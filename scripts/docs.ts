@@ -12,7 +12,7 @@ import {
   type OptionDeclaration,
   type OptionDeclarations,
 } from '../checkers/core/options.ts'
-import { type Catalog, findPlugInFile, loadCatalog } from '../harness/catalog.ts'
+import { type Catalog, findPlugInFile, loadCatalog } from '../harness/base/catalog.ts'
 import { listWorkloadsWithClient } from '../harness/run/choose-workload.ts'
 import {
   parameterNames,

@@ -3,8 +3,8 @@
  * code in harness/ is not allowed to import from nemesis/.
  */
 import { z } from 'zod'
-import type { Catalog } from '../harness/catalog.ts'
-import { targets } from '../harness/schedule/targets.ts'
+import type { Catalog } from '../harness/base/catalog.ts'
+import { targets } from '../harness/run/schedule/targets.ts'
 import { linksSchema } from '../nemesis/shared/links.ts'
 
 type Schema = z.core.JSONSchema.JSONSchema

@@ -3,7 +3,7 @@
  * and a command needs hundreds, so modules that are always loaded together are joined into one file.
  *
  * Every module keeps its path and has a single instance: the file of a joined module only re-exports it. A user's plug-in
- * therefore shares all classes and state with schism. See `harness/packed.ts` for how code finds files.
+ * therefore shares all classes and state with schism. See `harness/base/packed.ts` for how code finds files.
  *
  * Of the npm packages, only zod is bundled. Every run loads zod in two threads, and its 95 files take four times as long to
  * load as one bundle.
@@ -22,9 +22,9 @@ const packed = join(dist, 'packed')
  * give more and smaller files.
  */
 const loadPhases = {
-  start: /^harness\/(command-line|uncaught)$/,
+  start: /^harness\/(cli\/command-line|base\/uncaught)$/,
   // Separate from `start`, because chalk must be loaded after the command line has chosen the colours.
-  output: /^harness\/(output-guard|cli\/overview)$/,
+  output: /^harness\/(base\/output-guard|cli\/overview)$/,
   check: /^harness\/cli\/check$/,
   judge: /^harness\/judge\/worker$/,
   report: /^harness\/judge\/report$/,

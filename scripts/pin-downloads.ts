@@ -6,17 +6,17 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { loadCatalog } from '../harness/catalog.ts'
-import { openEngine } from '../harness/cluster/docker/engine.ts'
+import { openEngine } from '../harness/backends/shared/engine/engine.ts'
 import {
   nameCondaRequest,
   nameDebianImage,
   PINS_FILE,
   readPins,
-} from '../harness/cluster/docker/pins.ts'
-import { findImageSource, toCondaPlatform } from '../harness/cluster/docker/processor.ts'
-import { withTempFolder } from '../harness/cluster/docker/temp-folder.ts'
-import { messageOf } from '../harness/errors.ts'
+} from '../harness/backends/shared/engine/pins.ts'
+import { findImageSource, toCondaPlatform } from '../harness/backends/shared/engine/processor.ts'
+import { loadCatalog } from '../harness/base/catalog.ts'
+import { messageOf } from '../harness/base/errors.ts'
+import { withTempFolder } from '../harness/base/temp-folder.ts'
 import { debianReleases } from '../harness/plugin/container.ts'
 
 const [architecture = 'amd64'] = process.argv.slice(2)

@@ -1,6 +1,6 @@
 /** The generated part of docs/reference/promises.md: which promises each workload can check, and at which level. */
 import { consistencyModels } from '../checkers/shared/promises.ts'
-import type { Catalog } from '../harness/catalog.ts'
+import type { Catalog } from '../harness/base/catalog.ts'
 import { findLevel } from '../harness/judge/promise.ts'
 import type { Workload } from '../harness/plugin/workload.ts'
 import { formatTable } from './markdown.ts'

@@ -60,7 +60,7 @@ export const installDocsTools = () => {
 /** Builds schism and, if allowed, installs Docker. Returns the reason why Docker is unavailable, or undefined if it responds. */
 export const setUp = async () => {
   build()
-  const { whyNoEngine } = await import('../dist/harness/cluster/docker/engine.js')
+  const { whyNoEngine } = await import('../dist/harness/backends/shared/engine/engine.js')
   const reason = await whyNoEngine()
   if (reason === undefined || !mayInstall()) return reason
   tryToRun('bash', ['scripts/install-docker.sh'])

@@ -11,9 +11,9 @@ import {
   assembleCommand,
   parseShim,
   shimSources,
-} from '../harness/cluster/docker/clocks/testing/assemble.ts'
+} from '../harness/backends/docker/clocks/testing/assemble.ts'
 
-const folder = join(import.meta.dirname, '..', 'harness', 'cluster', 'docker', 'clocks')
+const folder = join(import.meta.dirname, '../harness/backends/docker/clocks')
 
 const header = `/**
  * The assembled code that a process runs when its clock is shifted. Generated from asm/*.s by scripts/shims.ts: do not edit.

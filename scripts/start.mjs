@@ -14,7 +14,7 @@ const simulated =
  * The built module that checks whether containers work. It is imported by URL, so that the type checker does not follow it
  * into dist/.
  */
-const probe = new URL('../dist/harness/cluster/docker/require-engine.js', import.meta.url)
+const probe = new URL('../dist/harness/backends/docker/require-engine.js', import.meta.url)
 
 const schism = (command) => tryToRun(process.execPath, ['bin/schism.mjs', ...command.split(' ')])
 

@@ -7,8 +7,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describeDefault, describeValidValues } from '../checkers/core/options.ts'
-import type { Catalog } from '../harness/catalog.ts'
-import { collectDefaults } from '../harness/define.ts'
+import type { Catalog } from '../harness/base/catalog.ts'
+import { collectDefaults } from '../harness/base/define.ts'
 import type { Claim, System } from '../harness/plugin/system.ts'
 import {
   type ContainersRecord,

@@ -6,9 +6,9 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { suite } from '../checkers/testing/runs.ts'
-import { loadCatalog } from '../harness/catalog.ts'
-import type { RunningCluster } from '../harness/cluster/cluster.ts'
-import { dockerCluster } from '../harness/cluster/docker/docker.ts'
+import type { RunningCluster } from '../harness/backends/cluster.ts'
+import { dockerCluster } from '../harness/backends/docker/docker.ts'
+import { loadCatalog } from '../harness/base/catalog.ts'
 import {
   type Call,
   type Client,

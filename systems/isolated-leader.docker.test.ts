@@ -1,8 +1,8 @@
 /** Isolates the leader to show the difference between strict and relaxed reads. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { RunningCluster } from '../harness/cluster/cluster.ts'
-import { dockerCluster } from '../harness/cluster/docker/docker.ts'
-import { collectDefaults } from '../harness/define.ts'
+import type { RunningCluster } from '../harness/backends/cluster.ts'
+import { dockerCluster } from '../harness/backends/docker/docker.ts'
+import { collectDefaults } from '../harness/base/define.ts'
 import type { Client, ClusterNode, RegisterCall } from '../harness/index.ts'
 import consul from './consul/index.ts'
 import etcd from './etcd/index.ts'

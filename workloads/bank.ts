@@ -6,6 +6,7 @@
 
 import { createBankChecker } from '../checkers/data-types/bank/index.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
+import { type Balances, type BankCall, defineWorkload, type Plan } from '../harness/index.ts'
 import {
   iterateRandomly,
   milliseconds,
@@ -16,8 +17,7 @@ import {
   stream,
   untilAgreed,
   untilOk,
-} from '../harness/generators/index.ts'
-import { type Balances, type BankCall, defineWorkload, type Plan } from '../harness/index.ts'
+} from '../harness/run/generators/index.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 import { createTransferChecker, Ledger } from './shared/transfers.ts'

@@ -12,6 +12,7 @@ import {
   createBroadcastChecker,
 } from '../checkers/data-types/broadcast/index.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
+import { type BroadcastCall, type Checker, defineWorkload } from '../harness/index.ts'
 import {
   iterateRandomly,
   later,
@@ -20,8 +21,7 @@ import {
   readByAll,
   type Stream,
   stream,
-} from '../harness/generators/index.ts'
-import { type BroadcastCall, type Checker, defineWorkload } from '../harness/index.ts'
+} from '../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 /** One in this many calls is a read. */

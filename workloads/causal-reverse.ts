@@ -5,8 +5,8 @@
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { causalReverseChecker } from '../checkers/transactions/causal-reverse.ts'
-import { iterateRandomly, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
+import { iterateRandomly, stream } from '../harness/run/generators/index.ts'
 import { withFinalReads } from './shared/durability.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'

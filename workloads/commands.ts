@@ -1,7 +1,7 @@
 /** Runs a fixed sequence of commands from a plan, in the system's own language. See docs/guides/schedules.md. */
 import { commandsChecker } from '../checkers/data-types/commands.ts'
-import { done } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
+import { done } from '../harness/run/generators/index.ts'
 
 export default defineWorkload({
   summary: 'commands of a plan, such as SQL statements, each with the answer that is right',

@@ -2,8 +2,8 @@
 import directory from '../checkers/models/directory.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
-import { readKeys } from '../harness/generators/index.ts'
 import { type DirectoryCall, defineWorkload } from '../harness/index.ts'
+import { readKeys } from '../harness/run/generators/index.ts'
 import { generateCallsPerKey, threadsPerKeyOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 

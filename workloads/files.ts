@@ -5,8 +5,8 @@
  */
 import { createFileContentsChecker } from '../checkers/data-types/file-contents.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { later, milliseconds, readKeys } from '../harness/generators/index.ts'
 import { defineWorkload, type FileCall } from '../harness/index.ts'
+import { later, milliseconds, readKeys } from '../harness/run/generators/index.ts'
 import { generateCallsPerKey, listReadCalls, threadsPerKeyOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 

@@ -2,7 +2,9 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../checkers/core/checker.ts'
 import { typesOf } from '../checkers/testing/verdicts.ts'
-import { collectDefaults } from '../harness/define.ts'
+import { collectDefaults } from '../harness/base/define.ts'
+import { type Call, type Generator, random, type Workload } from '../harness/index.ts'
+import { findLevel } from '../harness/judge/promise.ts'
 import {
   done,
   milliseconds,
@@ -10,9 +12,7 @@ import {
   stagger,
   stream,
   timeLimit,
-} from '../harness/generators/index.ts'
-import { type Call, type Generator, random, type Workload } from '../harness/index.ts'
-import { findLevel } from '../harness/judge/promise.ts'
+} from '../harness/run/generators/index.ts'
 import { simulate } from '../harness/run/simulate-calls.ts'
 import bank from './bank.ts'
 import election from './election.ts'

@@ -1,8 +1,8 @@
 /** Clients request new IDs, such as auto-incremented primary keys. No ID may be issued twice. */
 import { uniqueIdsChecker } from '../checkers/data-types/unique-ids.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { repeat } from '../harness/generators/index.ts'
 import { defineWorkload, type IdCall } from '../harness/index.ts'
+import { repeat } from '../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 export default defineWorkload({

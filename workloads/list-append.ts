@@ -6,13 +6,13 @@
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { createListAppendChecker } from '../checkers/transactions/list-append.ts'
+import { defineWorkload, type ListAppendOperation } from '../harness/index.ts'
 import {
   stream,
   transactionOptions,
   transactionSettings,
   transactions,
-} from '../harness/generators/index.ts'
-import { defineWorkload, type ListAppendOperation } from '../harness/index.ts'
+} from '../harness/run/generators/index.ts'
 import { withFinalReads } from './shared/durability.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'

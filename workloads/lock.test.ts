@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { milliseconds, seconds } from '../harness/clock.ts'
-import { timeLimit } from '../harness/generators/index.ts'
+import { milliseconds, seconds } from '../harness/base/clock.ts'
 import type { OptionValues } from '../harness/index.ts'
 import { DefiniteError, type LockCall, random } from '../harness/index.ts'
 import type { Generator } from '../harness/plugin/generator.ts'
+import { timeLimit } from '../harness/run/generators/index.ts'
 import { simulate } from '../harness/run/simulate-calls.ts'
 import lock from './lock.ts'
 

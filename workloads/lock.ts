@@ -7,7 +7,6 @@
 
 import { createLockSafetyChecker } from '../checkers/data-types/lock-safety/index.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { eachThread, milliseconds } from '../harness/generators/index.ts'
 import {
   type Checker,
   type Client,
@@ -16,6 +15,7 @@ import {
   type Generator,
   type LockCall,
 } from '../harness/index.ts'
+import { eachThread, milliseconds } from '../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 /**

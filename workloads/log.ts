@@ -6,6 +6,7 @@
 
 import { logChecker } from '../checkers/data-types/log/index.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
+import { defineWorkload, type Generator, type LogCall, type LogPoll } from '../harness/index.ts'
 import {
   done,
   eachThread,
@@ -19,8 +20,7 @@ import {
   stream,
   timeLimit,
   untilOk,
-} from '../harness/generators/index.ts'
-import { defineWorkload, type Generator, type LogCall, type LogPoll } from '../harness/index.ts'
+} from '../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 const poll: LogCall = { f: 'poll', value: [['poll', null]] }

@@ -6,8 +6,8 @@
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { monotonicChecker } from '../checkers/transactions/monotonic/index.ts'
-import { iterateRandomly, stream, type TransactionCall } from '../harness/generators/index.ts'
 import { defineWorkload } from '../harness/index.ts'
+import { iterateRandomly, stream, type TransactionCall } from '../harness/run/generators/index.ts'
 import { withFinalReads } from './shared/durability.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'

@@ -7,8 +7,14 @@
 import multiRegister from '../checkers/models/multi-register.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
-import { iterateRandomly, limit, perKey, readKeys, stream } from '../harness/generators/index.ts'
 import { defineWorkload, type MultiRegisterCall, type RegisterAccess } from '../harness/index.ts'
+import {
+  iterateRandomly,
+  limit,
+  perKey,
+  readKeys,
+  stream,
+} from '../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 export default defineWorkload({

@@ -6,8 +6,8 @@
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { createPredicateChecker } from '../checkers/transactions/predicate.ts'
-import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type PredicateCall } from '../harness/index.ts'
+import { iterate } from '../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 /** The calls for one key: insert, scan, insert. They are issued back to back, so that they overlap. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { seconds } from '../harness/clock.ts'
-import { phases, timeLimit } from '../harness/generators/index.ts'
+import { seconds } from '../harness/base/clock.ts'
 import { type Generator, type QueueCall, random } from '../harness/index.ts'
+import { phases, timeLimit } from '../harness/run/generators/index.ts'
 import { simulate } from '../harness/run/simulate-calls.ts'
 import queue from './queue.ts'
 

@@ -6,8 +6,14 @@
 
 import { createTotalQueueChecker } from '../checkers/data-types/total-queue/index.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { done, milliseconds, type Stream, stream, timeLimit } from '../harness/generators/index.ts'
 import { defineWorkload, type Generator, type QueueCall } from '../harness/index.ts'
+import {
+  done,
+  milliseconds,
+  type Stream,
+  stream,
+  timeLimit,
+} from '../harness/run/generators/index.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 

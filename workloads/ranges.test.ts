@@ -1,7 +1,7 @@
 /** Every numeric workload option must give a working run at both its minimum and its maximum. */
 
 import { expect, test } from 'vitest'
-import { loadCatalog } from '../harness/catalog.ts'
+import { loadCatalog } from '../harness/base/catalog.ts'
 import { planRun } from '../harness/run/plan.ts'
 import { simulateRun } from '../harness/testing/trials.ts'
 import { listErrorReasons } from '../results/outcome.ts'

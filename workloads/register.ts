@@ -10,7 +10,6 @@ import casRegister from '../checkers/models/cas-register.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { implies } from '../checkers/shared/promises.ts'
 import { boundedStaleness } from '../checkers/weak-consistency/bounded-staleness/index.ts'
-import { limit, perKey, type Stream, stream } from '../harness/generators/index.ts'
 import {
   defineWorkload,
   type Generator,
@@ -18,6 +17,7 @@ import {
   type PlanContext,
   type RegisterCall,
 } from '../harness/index.ts'
+import { limit, perKey, type Stream, stream } from '../harness/run/generators/index.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 import { planFinalReads, selectRegisterCheckers } from './shared/registers.ts'

@@ -6,6 +6,7 @@
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { eventualChecker } from '../checkers/weak-consistency/eventual/index.ts'
+import { defineWorkload, type Generator, type RemovableSetCall } from '../harness/index.ts'
 import {
   later,
   milliseconds,
@@ -13,8 +14,7 @@ import {
   stream,
   unorderedKey,
   untilAgreed,
-} from '../harness/generators/index.ts'
-import { defineWorkload, type Generator, type RemovableSetCall } from '../harness/index.ts'
+} from '../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 import { countMissing } from './shared/sets.ts'
 

@@ -7,13 +7,13 @@
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { versionOrderSources } from '../checkers/transactions/isolation/register/order.ts'
 import { createRwRegisterChecker } from '../checkers/transactions/rw-register.ts'
+import { defineWorkload, type RwRegisterOperation } from '../harness/index.ts'
 import {
   stream,
   transactionOptions,
   transactionSettings,
   transactions,
-} from '../harness/generators/index.ts'
-import { defineWorkload, type RwRegisterOperation } from '../harness/index.ts'
+} from '../harness/run/generators/index.ts'
 import { withFinalReads } from './shared/durability.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'

@@ -5,8 +5,8 @@
  */
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
-import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type SetCall } from '../harness/index.ts'
+import { iterate } from '../harness/run/generators/index.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 import { planFinalReads, selectSetChecker } from './shared/sets.ts'

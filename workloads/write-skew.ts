@@ -6,8 +6,8 @@
 
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { writeSkewChecker } from '../checkers/transactions/write-skew.ts'
-import { iterate } from '../harness/generators/index.ts'
 import { defineWorkload, type RwRegisterCall } from '../harness/index.ts'
+import { iterate } from '../harness/run/generators/index.ts'
 import { withFinalReads } from './shared/durability.ts'
 import { settleTimeOption } from './shared/keys.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'

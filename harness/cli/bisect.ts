@@ -3,16 +3,16 @@ import { join } from 'node:path'
 import { conclude, INTERRUPTION } from '../../results/outcome.ts'
 import { ERROR_RATE } from '../../results/sequential-test.ts'
 import { storeFolders } from '../../results/store.ts'
+import { UsageError } from '../base/errors.ts'
+import { withExecutors } from '../commands/execution.ts'
 import {
   type Bisection,
   type BisectionStep,
   bisect,
   concludeBisection,
-} from '../campaign/bisect.ts'
-import { type Build, listCommits, listVersions, measureBuilds } from '../campaign/builds.ts'
-import { UsageError } from '../errors.ts'
-import { withExecutors } from '../library/commands/execution.ts'
-import type { RecordedRun } from '../replay/recorded.ts'
+} from '../search/campaign/bisect.ts'
+import { type Build, listCommits, listVersions, measureBuilds } from '../search/campaign/builds.ts'
+import type { RecordedRun } from '../search/replay/recorded.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
 import { createContext } from './execution.ts'
 import { openRecordedRun, recordedRunArgument, recordedRunOptions } from './recorded.ts'

@@ -1,8 +1,8 @@
 /** `schism check --follow`: checks a history while it grows. */
 import { existsSync, statSync } from 'node:fs'
 import { hasReason, listErrorReasons, type Reason } from '../../results/outcome.ts'
-import { monotonicMs } from '../clock.ts'
-import { UsageError } from '../errors.ts'
+import { monotonicMs } from '../base/clock.ts'
+import { UsageError } from '../base/errors.ts'
 import { follow } from '../judge/growing/follow.ts'
 import type { JudgeInput, ReportMode } from '../judge/input.ts'
 import { withReport } from '../judge/judge.ts'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { jsonOutputSchemas } from '../../results/archive/documents.ts'
-import { testableAbilities } from '../cluster/docker/abilities.ts'
+import { testableAbilities } from '../backends/docker/abilities.ts'
 
 const bin = join(import.meta.dirname, '..', '..', 'bin', 'schism.mjs')
 

@@ -1,9 +1,9 @@
 /** `schism clean`: removes what killed runs left behind. */
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { pluralize } from '../../results/report/text.ts'
-import { dockerCluster } from '../cluster/docker/docker.ts'
-import { requireEngine } from '../cluster/docker/require-engine.ts'
-import { cleanMachineCache } from '../vm/cache.ts'
+import { dockerCluster } from '../backends/docker/docker.ts'
+import { requireEngine } from '../backends/docker/require-engine.ts'
+import { cleanMachineCache } from '../backends/lockstep/servers/cache.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
 const options = {

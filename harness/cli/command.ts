@@ -15,8 +15,8 @@ import {
   runParameters,
   toOptionName,
 } from '../../results/run-parameters.ts'
-import { UsageError } from '../errors.ts'
-import { cleanText } from '../foreign-text.ts'
+import { UsageError } from '../base/errors.ts'
+import { cleanText } from '../base/foreign-text.ts'
 
 /** The headings under which `--help` lists options, in their order. */
 export const optionGroups = {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { listPlugInNames, loadCatalog } from '../catalog.ts'
+import { listPlugInNames, loadCatalog } from '../base/catalog.ts'
 import { completeWords } from './complete.ts'
 import { makeCompletionScript } from './completion.ts'
 

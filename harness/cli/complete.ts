@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path'
 import { DEFAULT_STORE, listRuns, StoreError } from '../../results/store.ts'
-import { listPlugInNames } from '../catalog.ts'
+import { listPlugInNames } from '../base/catalog.ts'
 import { COMPLETION_FLAG, type Command, listOptions } from './command.ts'
 import { loadCommands } from './commands.ts'
 import { createParser } from './parser.ts'

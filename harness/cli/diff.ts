@@ -4,7 +4,7 @@ import { diffRuns } from '../../results/archive/difference.ts'
 import { loadComparisonSide } from '../../results/archive/stored-history.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { formatRunDifference } from '../../results/report/difference-text.ts'
-import { findRunFolder } from '../replay/find-run.ts'
+import { findRunFolder } from '../search/replay/find-run.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 import { resolveStore, runArgument, storeOption } from './shared-options.ts'
 

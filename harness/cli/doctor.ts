@@ -2,10 +2,10 @@
 
 import chalk from 'chalk'
 import { type Conclusion, concludeWith, VALID } from '../../results/outcome.ts'
-import { loadCatalog } from '../catalog.ts'
-import { examineEngine } from '../cluster/docker/examine.ts'
-import { checkLockstep } from '../cluster/lockstep/environment.ts'
-import { checkQemu } from '../vm/qemu.ts'
+import { examineEngine } from '../backends/docker/examine.ts'
+import { checkLockstep } from '../backends/lockstep/environment.ts'
+import { checkQemu } from '../backends/vm/qemu.ts'
+import { loadCatalog } from '../base/catalog.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
 export const doctorCommand = defineCommand({

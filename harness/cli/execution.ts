@@ -1,5 +1,5 @@
 /** The options that say where a command executes its runs, and how it shows their progress. */
-import type { CommandContext } from '../library/commands/execution.ts'
+import type { CommandContext } from '../commands/execution.ts'
 import { Progress } from '../run/progress.ts'
 import { type Arguments, warn } from './command.ts'
 import {

@@ -18,7 +18,7 @@ export const findHistory = async (
   const isPath = text === '-' || existsSync(text) || looksLikePath(text)
   if (isPath && !(isBesideHistory(basename(text)) && existsSync(text))) return text
   // Import this module on demand, because it loads the schemas of all stored files.
-  const { findRunFolder } = await import('../replay/find-run.ts')
+  const { findRunFolder } = await import('../search/replay/find-run.ts')
   return findRunFolder(resolveStore(args), text)
 }
 

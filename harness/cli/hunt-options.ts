@@ -1,6 +1,6 @@
 /** Options shared by `schism hunt` and `schism campaign`. */
 import { parameterNames } from '../../results/run-parameters.ts'
-import type { HuntRequest } from '../library/commands/open-hunt.ts'
+import type { HuntRequest } from '../commands/open-hunt.ts'
 import type { Arguments } from './command.ts'
 import { executionOptions } from './execution.ts'
 import {

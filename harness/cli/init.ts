@@ -1,12 +1,12 @@
 /** `schism init`: writes a working example for testing your own system. */
 import { type Conclusion, VALID } from '../../results/outcome.ts'
-import { UsageError } from '../errors.ts'
+import { UsageError } from '../base/errors.ts'
 import {
   starterLanguages,
   starterTemplates,
   type TemplateName,
   writeTemplate,
-} from '../user-systems/starts.ts'
+} from '../targets/starts.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
 const kinds = Object.entries(starterTemplates).map(([name, { summary }]) => `${name}: ${summary}`)

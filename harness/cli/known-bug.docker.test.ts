@@ -5,7 +5,7 @@
 
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
-import { pathInPackage } from '../version.ts'
+import { pathInPackage } from '../base/version.ts'
 
 const schism = (...words: readonly string[]) =>
   execa('node', [pathInPackage('bin/schism.mjs'), ...words], { reject: false })

@@ -10,8 +10,8 @@ import {
 } from '../../checkers/shared/isolation-lattice.ts'
 import { consistencyModels } from '../../checkers/shared/promises.ts'
 import { quote } from '../../results/command-line.ts'
-import { messageOf, UsageError } from '../errors.ts'
-import { suggestion } from '../suggestion.ts'
+import { messageOf, UsageError } from '../base/errors.ts'
+import { suggestion } from '../base/suggestion.ts'
 
 type Replacement = (value: string) => readonly string[]
 

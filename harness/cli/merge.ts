@@ -1,9 +1,9 @@
 /** `schism merge`: merges the records of several shards into one report with one exit code. */
 import { resolve } from 'node:path'
 import { DEFAULT_STORE, storeFolders } from '../../results/store.ts'
-import { mergeRecords, readRecords } from '../ci/merge.ts'
-import { makeFolder, type OutputFormat, publishReports } from '../ci/reports.ts'
-import { UsageError } from '../errors.ts'
+import { UsageError } from '../base/errors.ts'
+import { mergeRecords, readRecords } from '../commands/ci/merge.ts'
+import { makeFolder, type OutputFormat, publishReports } from '../commands/ci/reports.ts'
 import { type CommandOptions, defineCommand } from './command.ts'
 
 export const reportOptions = {

@@ -2,12 +2,12 @@
 
 import { createInterface } from 'node:readline'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
-import { loadPlugIn } from '../catalog.ts'
-import { maelstromTypes, ReferenceNode } from '../cluster/processes/reference-node.ts'
-import { decodeMessage } from '../cluster/processes/wire.ts'
-import { UsageError } from '../errors.ts'
-import { parseOptions } from '../options.ts'
-import { writeUnguarded } from '../output-guard.ts'
+import { maelstromTypes, ReferenceNode } from '../backends/programs/reference-node.ts'
+import { decodeMessage } from '../backends/shared/maelstrom/wire.ts'
+import { loadPlugIn } from '../base/catalog.ts'
+import { UsageError } from '../base/errors.ts'
+import { parseOptions } from '../base/options.ts'
+import { writeUnguarded } from '../base/output-guard.ts'
 import { type Arguments, defineCommand } from './command.ts'
 import { parsePlugInOptions, plugInOptions } from './shared-options.ts'
 

@@ -1,9 +1,9 @@
 /** The command-line parser, with one-line errors for unknown input. */
 import yargs, { type Argv } from 'yargs'
 import type { Conclusion } from '../../results/outcome.ts'
-import { UsageError } from '../errors.ts'
-import { suggestion } from '../suggestion.ts'
-import { version } from '../version.ts'
+import { UsageError } from '../base/errors.ts'
+import { suggestion } from '../base/suggestion.ts'
+import { version } from '../base/version.ts'
 import {
   type Command,
   type CommandOption,

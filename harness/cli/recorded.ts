@@ -4,15 +4,15 @@ import { quote } from '../../results/command-line.ts'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { testsProgram } from '../../results/user-system.ts'
-import { whyNoLockstep } from '../cluster/lockstep/environment.ts'
-import { whyNotLinuxOnX64 } from '../platform.ts'
-import { findRunArgument } from '../replay/find-run.ts'
+import { whyNoLockstep } from '../backends/lockstep/environment.ts'
+import { whyNotLinuxOnX64 } from '../base/platform.ts'
+import { findRunArgument } from '../search/replay/find-run.ts'
 import {
   loadRecordedRun,
   type RecordedRun,
   type ReplayOverrides,
   type UserNamedCode,
-} from '../replay/recorded.ts'
+} from '../search/replay/recorded.ts'
 import { type Arguments, warn } from './command.ts'
 import { executionOptions } from './execution.ts'
 import {

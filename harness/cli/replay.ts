@@ -2,9 +2,9 @@
  * `schism replay`: executes a run, a finding or a known bug again. In the deterministic machine and under the supervisor, it
  * can also stop the run, or branch from it.
  */
-import { UsageError } from '../errors.ts'
-import { withExecutors } from '../library/commands/execution.ts'
-import { planReplay } from '../library/commands/replay.ts'
+import { UsageError } from '../base/errors.ts'
+import { withExecutors } from '../commands/execution.ts'
+import { planReplay } from '../commands/replay.ts'
 import { type Arguments, defineCommand } from './command.ts'
 import { createContext } from './execution.ts'
 import { openRecordedRun, recordedRunArgument, recordedRunOptions } from './recorded.ts'

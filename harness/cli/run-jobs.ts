@@ -1,12 +1,12 @@
 /** Shared by `schism test` and `schism replay`: executes a batch of runs and prints the report of the worst one. */
 import type { RunRecord } from '../../results/run.ts'
-import { recordCase } from '../ci/case-record.ts'
-import { JUnitFile } from '../ci/junit-file.ts'
+import { type Batch, executeBatch } from '../commands/batch.ts'
+import { recordCase } from '../commands/ci/case-record.ts'
+import { JUnitFile } from '../commands/ci/junit-file.ts'
+import type { CommandContext } from '../commands/execution.ts'
+import { optionRanges } from '../commands/ranges.ts'
 import type { RunResult } from '../executor/executor.ts'
 import type { CombinedConclusion } from '../judge/conclusions.ts'
-import { type Batch, executeBatch } from '../library/commands/batch.ts'
-import type { CommandContext } from '../library/commands/execution.ts'
-import { optionRanges } from '../library/commands/ranges.ts'
 import { type Arguments, printJson, warn } from './command.ts'
 import { budgetOption, junitOption, runsOption } from './shared-options.ts'
 

@@ -2,9 +2,9 @@
 
 import { RunIndex } from '../../results/archive/index.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
-import { messageOf, UsageError } from '../errors.ts'
-import { isLoopback } from '../serve/guard.ts'
-import { serve } from '../serve/server.ts'
+import { messageOf, UsageError } from '../base/errors.ts'
+import { isLoopback } from '../commands/serve/guard.ts'
+import { serve } from '../commands/serve/server.ts'
 import { type Arguments, defineCommand, warn } from './command.ts'
 import {
   checkOptions,
@@ -90,7 +90,7 @@ async function serveRuns(
 
 /** Loads the queue dashboard. The user must install Bull Board separately, because it is large and rarely used. */
 const loadDashboard = () =>
-  import('../serve/dashboard.ts').catch((error: NodeJS.ErrnoException) => {
+  import('../commands/serve/dashboard.ts').catch((error: NodeJS.ErrnoException) => {
     if (!error.code?.endsWith('MODULE_NOT_FOUND')) throw error
     const install = 'npm install @bull-board/api@9 @bull-board/express@9 bullmq@6'
     throw new UsageError(`--queue: the dashboard is not installed; run: ${install}`)

@@ -3,9 +3,9 @@ import { resolve } from 'node:path'
 import { defined } from '../../results/defined.ts'
 import { formatNames, type ReadOptions } from '../../results/formats/format.ts'
 import { DEFAULT_STORE } from '../../results/store.ts'
-import { UsageError } from '../errors.ts'
+import { UsageError } from '../base/errors.ts'
+import { optionRanges } from '../commands/ranges.ts'
 import { type CheckLimits, DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
-import { optionRanges } from '../library/commands/ranges.ts'
 import type { CommandOption, CommandOptions, Values } from './command.ts'
 
 export const storeOption = {

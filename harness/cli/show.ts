@@ -11,7 +11,7 @@ import { consoleReport } from '../../results/report/console.ts'
 import type { ViolationCount } from '../../results/sequential-test.ts'
 import { files } from '../../results/store.ts'
 import { readLogs } from '../judge/report.ts'
-import { findRunArgument } from '../replay/find-run.ts'
+import { findRunArgument } from '../search/replay/find-run.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 import { resolveStore, runArgument, storeOption } from './shared-options.ts'
 

@@ -1,6 +1,6 @@
 /** `schism shrink`: minimizes the violation of any run, and stores the smallest run as a finding. */
-import { minimizedRunToJson } from '../library/commands/minimized.ts'
-import { describeShrinkResult, executeShrink } from '../library/commands/shrink.ts'
+import { minimizedRunToJson } from '../commands/minimized.ts'
+import { describeShrinkResult, executeShrink } from '../commands/shrink.ts'
 import { defineCommand, printJson } from './command.ts'
 import { createContext } from './execution.ts'
 import { openRecordedRun, recordedRunArgument, recordedRunOptions } from './recorded.ts'

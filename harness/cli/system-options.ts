@@ -1,9 +1,9 @@
 /** Options that choose the system: one from the catalog, a file, services of a compose file, a program, or hosts. */
 import { defined } from '../../results/defined.ts'
 import type { UserSystem } from '../../results/user-system.ts'
-import { listPlugInNames } from '../catalog.ts'
-import { UsageError } from '../errors.ts'
-import type { SystemRequest } from '../library/commands/system.ts'
+import { listPlugInNames } from '../base/catalog.ts'
+import { UsageError } from '../base/errors.ts'
+import type { SystemRequest } from '../commands/system.ts'
 import { type Arguments, type CommandOptions, splitLists } from './command.ts'
 import { parsePlugInOptions, type planOption, type plugInOptions } from './shared-options.ts'
 

@@ -1,6 +1,6 @@
 /** `schism test`: runs a test on a cluster, checks the history and prints the report. */
 import { parameterNames } from '../../results/run-parameters.ts'
-import { planTest } from '../library/commands/test.ts'
+import { planTest } from '../commands/test.ts'
 import { defineCommand } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
 import { repetitionOptions, runAndReport } from './run-jobs.ts'

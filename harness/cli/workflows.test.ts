@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, describe, expect, test, vi } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
-import { loadConfig } from '../ci/file.ts'
+import { loadConfig } from '../commands/ci/file.ts'
 import { ciCommand } from './ci.ts'
 
 /** The timeouts are long because these tests run whole matrices, possibly on a busy machine. */

@@ -2,8 +2,8 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { linkFolder } from '../../results/platform.ts'
-import { makeTempFolder, removeFolder } from '../cluster/docker/temp-folder.ts'
-import { EnvironmentError, messageOf, UsageError } from '../errors.ts'
+import { EnvironmentError, messageOf, UsageError } from '../base/errors.ts'
+import { makeTempFolder, removeFolder } from '../base/temp-folder.ts'
 import type { Commit } from './executor.ts'
 
 /** Runs git and returns its output. @throws UsageError with git's error message */

@@ -2,8 +2,8 @@
 import { setMaxListeners } from 'node:events'
 import { INTERRUPTION } from '../../results/outcome.ts'
 import type { ClusterName } from '../../results/run-parameters.ts'
-import { classifyError } from '../classify-error.ts'
-import { succeeds } from '../promises.ts'
+import { classifyError } from '../base/classify-error.ts'
+import { succeeds } from '../base/promises.ts'
 import { backends, defaultConcurrency, estimateMs } from '../run/backends.ts'
 import { Checkout } from './checkout.ts'
 import {
@@ -126,8 +126,8 @@ export class LocalExecutor implements Executor {
 /** Removes the containers and folders of processes that have died. */
 export const removeLeftovers = async (cluster: ClusterName): Promise<unknown> => {
   if (cluster !== 'docker' && cluster !== 'vm')
-    return (await import('../cluster/docker/temp-folder.ts')).cleanTempFolders(false)
-  return (await import('../cluster/docker/docker.ts')).dockerCluster.clean({ all: false })
+    return (await import('../base/temp-folder.ts')).cleanTempFolders(false)
+  return (await import('../backends/docker/docker.ts')).dockerCluster.clean({ all: false })
 }
 
 /** Creates a local executor, calls `use` with it, and then closes it. */

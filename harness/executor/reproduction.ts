@@ -2,7 +2,7 @@
 import type { VerdictRecord } from '../../results/run.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
 import type { ViolationCount } from '../../results/sequential-test.ts'
-import { runConcurrently } from '../promises.ts'
+import { runConcurrently } from '../base/promises.ts'
 import { backends } from '../run/backends.ts'
 import type { Executor, Job, RunResult } from './executor.ts'
 

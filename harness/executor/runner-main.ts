@@ -3,13 +3,13 @@
  * its run, removes its containers and ends.
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { classifyError } from '../classify-error.ts'
-import { Interrupted } from '../errors.ts'
-import { guardOutput } from '../output-guard.ts'
-import { killOwnTree } from '../platform.ts'
-import { oneAtATime, succeeds } from '../promises.ts'
+import { classifyError } from '../base/classify-error.ts'
+import { Interrupted } from '../base/errors.ts'
+import { guardOutput } from '../base/output-guard.ts'
+import { killOwnTree } from '../base/platform.ts'
+import { oneAtATime, succeeds } from '../base/promises.ts'
+import { abortRunsWithError, hasAbortedRun } from '../base/uncaught.ts'
 import type { RunProgress } from '../run/progress.ts'
-import { abortRunsWithError, hasAbortedRun } from '../uncaught.ts'
 import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
 import { JobRunner } from './job-runner.ts'
 

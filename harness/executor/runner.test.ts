@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
-import { withTempFolder } from '../cluster/docker/temp-folder.ts'
+import { withTempFolder } from '../base/temp-folder.ts'
 import { DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
 import type { RunResult } from './executor.ts'
 

@@ -2,8 +2,8 @@
 import type { ChildProcess } from 'node:child_process'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
 import { formatDuration } from '../../results/report/text.ts'
-import { monotonicMs } from '../clock.ts'
-import { forkHelper, killTree } from '../platform.ts'
+import { monotonicMs } from '../base/clock.ts'
+import { forkHelper, killTree } from '../base/platform.ts'
 import { backends } from '../run/backends.ts'
 import {
   type ExecutorOptions,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
-import { loadPlugIns } from '../catalog.ts'
+import { loadPlugIns } from '../base/catalog.ts'
 import { selectCheckers } from './select.ts'
 
 /** These checkers measure speed and availability, so they need no reads. */

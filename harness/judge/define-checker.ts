@@ -1,8 +1,8 @@
 /** User-defined checkers. If one throws or returns a malformed result, the verdict is unknown and schism keeps running. */
 import type { CheckerPlugin, Limits, Verdict } from '../../checkers/core/checker.ts'
 import type { Call, History } from '../../checkers/core/history/history.ts'
-import { asDefinition } from '../define.ts'
-import { messageOf } from '../errors.ts'
+import { asDefinition } from '../base/define.ts'
+import { messageOf } from '../base/errors.ts'
 import type { DataType, DataTypes } from '../plugin/data-types.ts'
 
 export interface CheckerDeclaration<T extends DataType | undefined> {

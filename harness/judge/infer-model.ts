@@ -1,6 +1,6 @@
 /** Infers the model of a history from another tool, by its operations and their values. */
 import { type History, NEMESIS } from '../../checkers/core/history/history.ts'
-import { UsageError } from '../errors.ts'
+import { UsageError } from '../base/errors.ts'
 import type { CheckerChoice } from './input.ts'
 import {
   everyArgumentMatches,

@@ -15,7 +15,7 @@ import type { Reason } from '../../results/outcome.ts'
 import { isMissingOrEmpty } from '../../results/regular-file.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
-import { messageOf, UsageError } from '../errors.ts'
+import { messageOf, UsageError } from '../base/errors.ts'
 
 /**
  * A run or history file to check, with the settings of the check. Without `choice`, a run is checked by its workload's

@@ -11,7 +11,7 @@ import { boundedStaleness } from '../../checkers/weak-consistency/bounded-stalen
 import causalMemory from '../../checkers/weak-consistency/causal-memory.ts'
 import monotonicWrites from '../../checkers/weak-consistency/monotonic-writes.ts'
 import pram from '../../checkers/weak-consistency/pram.ts'
-import { loadPlugIns } from '../catalog.ts'
+import { loadPlugIns } from '../base/catalog.ts'
 import { DEFAULT_CHECK_LIMITS, startLimits } from './limits.ts'
 import { judgeHistory } from './record.ts'
 

@@ -1,7 +1,7 @@
 /** The limits of a check: elapsed time, and the total memory of its threads. */
 import type { Limits } from '../../checkers/core/checker.ts'
 import type { Reason } from '../../results/outcome.ts'
-import { monotonicMs } from '../clock.ts'
+import { monotonicMs } from '../base/clock.ts'
 
 export interface CheckLimits {
   readonly timeoutMs: number

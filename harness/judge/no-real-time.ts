@@ -9,7 +9,7 @@ import {
   resolveIsolationLevel,
   unsearchedLevels,
 } from '../../checkers/shared/isolation-lattice.ts'
-import { UsageError } from '../errors.ts'
+import { UsageError } from '../base/errors.ts'
 import type { CheckerChoice, JudgeInput } from './input.ts'
 
 /** The strongest levels that do not need real time. */

@@ -4,10 +4,10 @@
  */
 import { resolve } from 'node:path'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
-import { type Catalog, requirePlugIn } from '../catalog.ts'
-import { UsageError } from '../errors.ts'
+import { type Catalog, requirePlugIn } from '../base/catalog.ts'
+import { UsageError } from '../base/errors.ts'
+import { suggestion } from '../base/suggestion.ts'
 import type { Workload } from '../plugin/workload.ts'
-import { suggestion } from '../suggestion.ts'
 
 /** The TypeScript or JavaScript files from which a run takes plug-ins. */
 export const listRunFiles = ({

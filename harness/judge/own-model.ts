@@ -11,8 +11,8 @@ import {
   UncomparableValue,
 } from '../../checkers/core/js-values.ts'
 import type { Model as CheckerModel, RecordedOperation } from '../../checkers/core/model.ts'
-import { messageOf, UsageError } from '../errors.ts'
-import { suggestion } from '../suggestion.ts'
+import { messageOf, UsageError } from '../base/errors.ts'
+import { suggestion } from '../base/suggestion.ts'
 
 /** A call as a model sees it. */
 export interface ModelCall<F extends string = string, Value = unknown, Result = unknown> {

@@ -7,7 +7,7 @@ import { split } from 'shlex'
 import { afterAll, describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { History } from '../../checkers/core/history/history.ts'
-import { needsPermission } from '../queue/permission.ts'
+import { needsPermission } from '../executor/queue/permission.ts'
 import { commandIn } from '../testing/command.ts'
 import { defineChecker } from './define-checker.ts'
 

@@ -17,10 +17,10 @@ import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { parseLatencyGoals } from '../../results/run-parameters.ts'
 import { testsProgram } from '../../results/user-system.ts'
-import { UsageError } from '../errors.ts'
-import { readOwnOptions } from '../options.ts'
+import { UsageError } from '../base/errors.ts'
+import { readOwnOptions } from '../base/options.ts'
+import { random } from '../base/random.ts'
 import type { Plan, Workload } from '../plugin/workload.ts'
-import { random } from '../random.ts'
 import { findJudgedPromise, findLevel, noteAllowedAnomalies } from './promise.ts'
 
 type Checkers = Plan['checkers']

@@ -5,8 +5,8 @@ import { explainNoSuccess } from '../../checkers/run/stats.ts'
 import { defined } from '../../results/defined.ts'
 import { conclude, type Reason } from '../../results/outcome.ts'
 import type { FoundAnomaly, VerdictRecord } from '../../results/run.ts'
-import { mapStrings } from '../foreign-text.ts'
-import { maskSecrets } from '../secrets.ts'
+import { mapStrings } from '../base/foreign-text.ts'
+import { maskSecrets } from '../base/secrets.ts'
 import type { RunningLimits } from './limits.ts'
 
 /**

@@ -9,8 +9,8 @@ import type { Model } from '../../checkers/core/model.ts'
 import { availabilityChecker } from '../../checkers/run/availability.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { testsProgram } from '../../results/user-system.ts'
-import { loadPlugIn } from '../catalog.ts'
-import { UsageError } from '../errors.ts'
+import { loadPlugIn } from '../base/catalog.ts'
+import { UsageError } from '../base/errors.ts'
 import {
   ALL_LEVELS,
   applyModelSettings,

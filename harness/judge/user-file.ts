@@ -8,12 +8,12 @@ import { existsSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { dirname, extname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { BundleError, type BundleRequest, bundle } from '../bundle.ts'
-import { withTempFolder } from '../cluster/docker/temp-folder.ts'
-import { messageOf, UsageError } from '../errors.ts'
-import { findDeclarationProblem } from '../options.ts'
-import { toRunningFile } from '../packed.ts'
-import { pathInPackage } from '../version.ts'
+import { BundleError, type BundleRequest, bundle } from '../base/bundle.ts'
+import { messageOf, UsageError } from '../base/errors.ts'
+import { findDeclarationProblem } from '../base/options.ts'
+import { toRunningFile } from '../base/packed.ts'
+import { withTempFolder } from '../base/temp-folder.ts'
+import { pathInPackage } from '../base/version.ts'
 
 export const looksLikeFile = (word: string): boolean =>
   /[\\/]/.test(word) || /\.[cm]?[jt]s$/.test(word)

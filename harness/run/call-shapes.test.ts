@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { loadCatalog } from '../catalog.ts'
-import { limit } from '../generators/index.ts'
+import { loadCatalog } from '../base/catalog.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
 import { checkCalls } from './call-shapes.ts'
 import { listWorkloadsWithClient } from './choose-workload.ts'
+import { limit } from './generators/index.ts'
 import { planRun } from './plan.ts'
 import { simulate } from './simulate-calls.ts'
 

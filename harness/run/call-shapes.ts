@@ -6,9 +6,9 @@ import { z } from 'zod'
 import type { Call } from '../../checkers/core/history/history.ts'
 import { getOwnValue } from '../../checkers/core/maps.ts'
 import { stageKinds } from '../../checkers/data-types/workflow-steps.ts'
-import { UsageError } from '../errors.ts'
+import { UsageError } from '../base/errors.ts'
 import type { DataType } from '../plugin/data-types.ts'
-import { formatFirstIssue } from '../schedule/check.ts'
+import { formatFirstIssue } from './schedule/check.ts'
 
 /** Operation → the value with which it is invoked. */
 type CallShapes = Readonly<Record<string, z.ZodType>>

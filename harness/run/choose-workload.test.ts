@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import { lines } from '../../checkers/testing/histories.ts'
-import { loadCatalog } from '../catalog.ts'
+import { loadCatalog } from '../base/catalog.ts'
 import { planCheckersWithNotes, planWorkload } from '../judge/plan-workload.ts'
 import { makeVerdictRecord } from '../judge/record.ts'
 import {

@@ -1,15 +1,15 @@
 /** Finds the workloads that a system can run: it must have a client for them, and they must be able to check its promise. */
 
 import { consistencyModels } from '../../checkers/shared/promises.ts'
-import type { Catalog } from '../catalog.ts'
-import { UsageError } from '../errors.ts'
+import type { Catalog } from '../base/catalog.ts'
+import { UsageError } from '../base/errors.ts'
+import { readOwnOptions } from '../base/options.ts'
+import { suggestion } from '../base/suggestion.ts'
 import { canJudge, findJudgedPromise } from '../judge/promise.ts'
-import { readOwnOptions } from '../options.ts'
 import type { OptionTexts } from '../plugin/options.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import type { Claim, System } from '../plugin/system.ts'
 import type { Workload } from '../plugin/workload.ts'
-import { suggestion } from '../suggestion.ts'
 
 /** The settings that determine a run's promise, apart from the system. */
 export interface PromiseSettings {

@@ -2,9 +2,9 @@
 import { constants, type FileHandle, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { cleanBytes, cleanText, mapStrings } from '../foreign-text.ts'
-import type { EventLog } from '../recorder.ts'
-import { maskSecrets } from '../secrets.ts'
+import { cleanBytes, cleanText, mapStrings } from '../base/foreign-text.ts'
+import type { EventLog } from '../base/recorder.ts'
+import { maskSecrets } from '../base/secrets.ts'
 
 /**
  * Masks secrets and strips terminal escapes in an event. The values of client operations keep their control characters,

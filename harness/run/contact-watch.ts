@@ -2,8 +2,9 @@
  * Ends a run that has lost contact with its cluster. Only the lost contact is reported, because the other errors follow from
  * it.
  */
-import { type Clock, milliseconds, sleep } from '../clock.ts'
-import type { ContactMonitor, Outage } from '../cluster/cluster.ts'
+
+import type { ContactMonitor, Outage } from '../backends/cluster.ts'
+import { type Clock, milliseconds, sleep } from '../base/clock.ts'
 
 /** How long the run gets to stop by itself after losing contact, ms. Requests to a hung Docker engine never return. */
 const STOP_MS = 3000

@@ -1,9 +1,9 @@
 /** The context that the phases of a run receive. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { RunRecord } from '../../results/run.ts'
-import type { Catalog } from '../catalog.ts'
-import type { Environment } from '../cluster/cluster.ts'
-import type { EventLog } from '../recorder.ts'
+import type { Environment } from '../backends/cluster.ts'
+import type { Catalog } from '../base/catalog.ts'
+import type { EventLog } from '../base/recorder.ts'
 
 export interface RunContext {
   readonly run: RunRecord

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { loadCatalog, requirePlugIn } from '../catalog.ts'
-import { simulatedEnvironment } from '../cluster/sim/sim.ts'
+import { simulatedEnvironment } from '../backends/sim/sim.ts'
+import { loadCatalog, requirePlugIn } from '../base/catalog.ts'
 import { planRun } from './plan.ts'
 import { TestRun } from './test-run.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { monotonicMs, realClock } from '../clock.ts'
-import { Scheduler } from '../cluster/sim/scheduler.ts'
+import { Scheduler } from '../backends/shared/simulated/scheduler.ts'
+import { monotonicMs, realClock } from '../base/clock.ts'
 import { addLoadOfNodes, measureHostLoad } from './host-load.ts'
 
 test('timers that fire on time show no starvation', async () => {

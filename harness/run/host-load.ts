@@ -1,8 +1,8 @@
 /** Measures whether the host had processor time to spare. On a starved host, a correct system may seem to hang. */
 import { cpus, loadavg } from 'node:os'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
-import { type Clock, milliseconds } from '../clock.ts'
-import type { RunningCluster } from '../cluster/cluster.ts'
+import type { RunningCluster } from '../backends/cluster.ts'
+import { type Clock, milliseconds } from '../base/clock.ts'
 
 type HostLoad = Extract<Observation, { readonly kind: 'host' }>
 

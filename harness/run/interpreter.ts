@@ -7,11 +7,11 @@
  */
 
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
-import { type Clock, milliseconds, sleep } from '../clock.ts'
-import { BrokenClient, DefiniteError, messageOf } from '../errors.ts'
+import { type Clock, milliseconds, sleep } from '../base/clock.ts'
+import { BrokenClient, DefiniteError, messageOf } from '../base/errors.ts'
+import type { NewEvent } from '../base/recorder.ts'
 import type { Client, Session } from '../plugin/client.ts'
 import type { Context, Generator } from '../plugin/generator.ts'
-import type { NewEvent } from '../recorder.ts'
 import { indeterminateOutcome, type Outcome, outcomeOfAnswer, outcomeOfError } from './outcomes.ts'
 import type { ShapeCheck } from './shapes.ts'
 import { type Connection, createEvent, type Thread } from './thread.ts'

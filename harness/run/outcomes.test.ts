@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { DefiniteError, MalformedAnswer, Refused } from '../errors.ts'
+import { DefiniteError, MalformedAnswer, Refused } from '../base/errors.ts'
 import { outcomeOfAnswer, outcomeOfError } from './outcomes.ts'
 import { shapeChecks } from './shapes.ts'
 

@@ -4,8 +4,8 @@ import { defined } from '../../results/defined.ts'
 import { splitAtColons } from '../../results/platform.ts'
 import type { SystemSpec } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
-import type { Catalog } from '../catalog.ts'
-import { UsageError } from '../errors.ts'
+import type { Catalog } from '../base/catalog.ts'
+import { UsageError } from '../base/errors.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
 
 type Naming = Partial<Pick<RunParameters, 'workload' | 'faults' | 'template'>>

@@ -1,6 +1,6 @@
 /** Tests how a run is planned from the user's parameters. */
 import { expect, test } from 'vitest'
-import { loadCatalog } from '../catalog.ts'
+import { loadCatalog } from '../base/catalog.ts'
 import { planRun } from './plan.ts'
 
 const catalog = await loadCatalog()

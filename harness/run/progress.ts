@@ -5,8 +5,8 @@
 import chalk from 'chalk'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
-import { monotonicMs } from '../clock.ts'
-import { writeUnguarded } from '../output-guard.ts'
+import { monotonicMs } from '../base/clock.ts'
+import { writeUnguarded } from '../base/output-guard.ts'
 
 const STATUS_MS = { terminal: 250, plain: 10_000 }
 

@@ -10,13 +10,13 @@ import { type FindingPlan, findingPlan, findingSpec } from '../../results/findin
 import type { FileRules } from '../../results/regular-file.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { type ClusterName, MAX_SEED, type RunParameters } from '../../results/run-parameters.ts'
-import { type Catalog, requirePlugIn } from '../catalog.ts'
-import { UsageError } from '../errors.ts'
-import { formatFirstIssue } from '../schedule/check.ts'
-import { readJson } from '../schedule/read.ts'
-import { version } from '../version.ts'
+import { type Catalog, requirePlugIn } from '../base/catalog.ts'
+import { UsageError } from '../base/errors.ts'
+import { version } from '../base/version.ts'
 import { backends } from './backends.ts'
 import { resolveFileNames } from './own-files.ts'
+import { formatFirstIssue } from './schedule/check.ts'
+import { readJson } from './schedule/read.ts'
 import { listExternalCode, listTextOptions, requireTrust } from './trust.ts'
 
 /** A run specification in which fields are optional if they have a default or can be derived from the seed. */

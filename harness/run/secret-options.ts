@@ -3,9 +3,9 @@
  * variables, because a run from someone else can set them without the user's consent.
  */
 import type { RunSpec } from '../../results/run.ts'
-import type { Catalog } from '../catalog.ts'
-import { hideSecrets, referToSecret, revealSecrets } from '../secret-references.ts'
-import { isSecretName } from '../secrets.ts'
+import type { Catalog } from '../base/catalog.ts'
+import { hideSecrets, referToSecret, revealSecrets } from '../base/secret-references.ts'
+import { isSecretName } from '../base/secrets.ts'
 
 type WithOptions = Pick<RunSpec, 'system' | 'userSystem' | 'options'> & {
   /** The name of the workload, or the path of its file. */

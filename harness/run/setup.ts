@@ -1,13 +1,13 @@
 /** Lets the system create what one run needs, between its start and the first operation. */
 import type { RunRecord } from '../../results/run.ts'
-import { listServingNodes, type RunningCluster } from '../cluster/cluster.ts'
-import { EnvironmentError, messageOf, UsageError } from '../errors.ts'
-import { readOwnOptions } from '../options.ts'
+import { listServingNodes, type RunningCluster } from '../backends/cluster.ts'
+import { EnvironmentError, messageOf, UsageError } from '../base/errors.ts'
+import { readOwnOptions } from '../base/options.ts'
+import { random } from '../base/random.ts'
+import type { Recorder } from '../base/recorder.ts'
 import type { Setup } from '../plugin/client.ts'
 import type { DataType } from '../plugin/data-types.ts'
 import type { System } from '../plugin/system.ts'
-import { random } from '../random.ts'
-import type { Recorder } from '../recorder.ts'
 
 /** The part of the context that all clients of a run share. */
 export const describeClientContext = (

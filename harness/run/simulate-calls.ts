@@ -1,7 +1,7 @@
 /** Runs a generator through the real interpreter on virtual time, with clients that the caller describes. */
 import { type Call, History, type HistoryEvent } from '../../checkers/core/history/history.ts'
-import { milliseconds } from '../clock.ts'
-import { Scheduler } from '../cluster/sim/scheduler.ts'
+import { Scheduler } from '../backends/shared/simulated/scheduler.ts'
+import { milliseconds } from '../base/clock.ts'
 import type { Generator } from '../plugin/generator.ts'
 import { Interpreter } from './interpreter.ts'
 

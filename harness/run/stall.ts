@@ -2,7 +2,7 @@
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
 import type { RunRecord } from '../../results/run.ts'
-import { milliseconds } from '../clock.ts'
+import { milliseconds } from '../base/clock.ts'
 import { isAnswered } from './answers.ts'
 
 export class StallDetector {

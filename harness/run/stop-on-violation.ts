@@ -4,7 +4,7 @@
  */
 import { hasReason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
-import { messageOf } from '../errors.ts'
+import { messageOf } from '../base/errors.ts'
 import { follow } from '../judge/growing/follow.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import { withReasons } from '../judge/record.ts'

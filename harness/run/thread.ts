@@ -1,7 +1,7 @@
 /** The state that the interpreter keeps for each client thread. */
 import type { Call, HistoryEvent, OpType } from '../../checkers/core/history/history.ts'
+import type { NewEvent } from '../base/recorder.ts'
 import type { Client, Session } from '../plugin/client.ts'
-import type { NewEvent } from '../recorder.ts'
 
 /** A client with its callbacks, which are created once per client instead of once per operation. */
 export interface Connection<C extends Call> {

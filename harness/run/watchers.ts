@@ -1,11 +1,11 @@
 /** Watches the leaders, the clocks and the logs of a cluster during a run. */
 import type { RunRecord } from '../../results/run.ts'
-import { type Clock, milliseconds, sleep } from '../clock.ts'
-import { EnvironmentError } from '../errors.ts'
+import { type Clock, milliseconds, sleep } from '../base/clock.ts'
+import { EnvironmentError } from '../base/errors.ts'
+import type { Recorder } from '../base/recorder.ts'
 import type { ClockReading } from '../plugin/capabilities/clocks.ts'
 import type { Cluster } from '../plugin/cluster.ts'
-import type { Recorder } from '../recorder.ts'
-import { type Triggers, waitsFor } from '../schedule/triggers.ts'
+import { type Triggers, waitsFor } from './schedule/triggers.ts'
 
 /** Interval for asking the system for its leader; ms. */
 const LEADERS_MS = 250

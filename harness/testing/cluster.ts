@@ -1,8 +1,8 @@
 /** For tests only: a container cluster shared by all tests in a `describe` block. */
 import { afterAll, beforeAll } from 'vitest'
-import type { RunningCluster } from '../cluster/cluster.ts'
-import { dockerCluster } from '../cluster/docker/docker.ts'
-import { collectDefaults } from '../define.ts'
+import type { RunningCluster } from '../backends/cluster.ts'
+import { dockerCluster } from '../backends/docker/docker.ts'
+import { collectDefaults } from '../base/define.ts'
 import type { OptionValues } from '../plugin/options.ts'
 import type { System } from '../plugin/system.ts'
 

@@ -3,10 +3,10 @@ import { Console } from 'node:console'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import chalk from 'chalk'
-import { oneAtATime } from '../promises.ts'
+import { oneAtATime } from '../base/promises.ts'
 
 const built = pathToFileURL(
-  join(import.meta.dirname, '../../dist/packed/harness/command-line.js'),
+  join(import.meta.dirname, '../../dist/packed/harness/cli/command-line.js'),
 ).href
 
 export interface CommandResult {
@@ -36,7 +36,7 @@ const run = async (
 ): Promise<CommandResult> => {
   const { runCommandLine } = (await import(
     /* @vite-ignore */ built
-  )) as typeof import('../command-line.ts')
+  )) as typeof import('../cli/command-line.ts')
   const before = { cwd: process.cwd(), env: { ...process.env }, level: chalk.level, console }
   const [stdout, stderr] = [captureOutput(process.stdout), captureOutput(process.stderr)]
   process.chdir(cwd)

@@ -4,9 +4,9 @@
  */
 import { createHash } from 'node:crypto'
 import { pathToFileURL } from 'node:url'
-import { loadCatalog } from '../catalog.ts'
-import { drawRun } from '../hunt/draw.ts'
+import { loadCatalog } from '../base/catalog.ts'
 import { runInMemory } from '../run/simulate.ts'
+import { drawRun } from '../search/hunt/draw.ts'
 
 /** Simulated seconds per run: long enough to inject and heal faults, short enough that 200 runs take only seconds. */
 const TIME_LIMIT_S = 2

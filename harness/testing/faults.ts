@@ -2,11 +2,11 @@
 import { z } from 'zod'
 import type { EventInput, HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
-import { type Clock, seconds, sleep } from '../clock.ts'
+import { type Clock, seconds, sleep } from '../base/clock.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { Fault } from '../plugin/fault.ts'
 import type { Topology } from '../plugin/topology.ts'
-import { resolveTargets, targets } from '../schedule/targets.ts'
+import { resolveTargets, targets } from '../run/schedule/targets.ts'
 import { makeStubCluster } from './loopback.ts'
 
 const schema = z.strictObject({ targets })

@@ -2,8 +2,8 @@
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { execa } from 'execa'
-import { findFreePort } from '../queue/redis.ts'
-import { pathInPackage } from '../version.ts'
+import { pathInPackage } from '../base/version.ts'
+import { findFreePort } from '../executor/queue/redis.ts'
 
 const SCHISM = join(process.cwd(), pathInPackage('bin/schism.mjs'))
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Checker } from '../../checkers/core/checker.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import { lines } from '../../checkers/testing/histories.ts'
-import { loadPlugIns } from '../catalog.ts'
+import { loadPlugIns } from '../base/catalog.ts'
 
 const corpus = join(import.meta.dirname, '../../corpus')
 

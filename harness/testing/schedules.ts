@@ -1,11 +1,11 @@
 /** For tests of schedules: runs a schedule with fake faults on virtual time, and records what happens. */
 import type { PlannedEpisode, Schedule } from '../../results/schedule.ts'
-import { seconds, sleep } from '../clock.ts'
-import { Scheduler } from '../cluster/sim/scheduler.ts'
+import { Scheduler } from '../backends/shared/simulated/scheduler.ts'
+import { seconds, sleep } from '../base/clock.ts'
+import { random } from '../base/random.ts'
 import type { Fault } from '../plugin/fault.ts'
-import { random } from '../random.ts'
-import { Injector } from '../schedule/injector.ts'
-import { Triggers } from '../schedule/triggers.ts'
+import { Injector } from '../run/schedule/injector.ts'
+import { Triggers } from '../run/schedule/triggers.ts'
 import { type FakeFaultBehaviour, TestRecorder, testCluster, testFault } from './faults.ts'
 
 const plan = { targets: ['n1'] }

@@ -2,12 +2,12 @@
 
 import { sampleSize } from '../../checkers/testing/runs.ts'
 import type { RunRecord } from '../../results/run.ts'
-import { type Catalog, loadCatalog } from '../catalog.ts'
-import { drawRun as drawFromHunt, type Hunt } from '../hunt/draw.ts'
+import { type Catalog, loadCatalog } from '../base/catalog.ts'
 import { measureActivity } from '../judge/activity.ts'
-import { findViolation } from '../minimize/violation.ts'
 import type { OptionTexts } from '../plugin/options.ts'
 import { runInMemory } from '../run/simulate.ts'
+import { drawRun as drawFromHunt, type Hunt } from '../search/hunt/draw.ts'
+import { findViolation } from '../search/minimize/violation.ts'
 
 const builtIn = await loadCatalog()
 

@@ -1,8 +1,8 @@
 /** The programs that some tests need besides Node, and whether this machine has them. */
 import { existsSync } from 'node:fs'
-import { whyNoEngine } from '../../harness/cluster/docker/engine.ts'
-import { whyNoLockstep } from '../../harness/cluster/lockstep/environment.ts'
-import { findOnPath } from '../../harness/platform.ts'
+import { whyNoLockstep } from '../../harness/backends/lockstep/environment.ts'
+import { whyNoEngine } from '../../harness/backends/shared/engine/engine.ts'
+import { findOnPath } from '../../harness/base/platform.ts'
 
 export const INSTALL_COMMAND = 'sudo bash scripts/install-test-tools.sh'
 
@@ -21,7 +21,7 @@ export const findMissingTools = async (): Promise<readonly MissingTool[]> => {
     {
       name: 'QEMU',
       reason: checkFile('/usr/bin/qemu-system-x86_64'),
-      files: /\/harness\/vm\/.*\.docker\.test\.ts$/,
+      files: /\/harness\/backends\/vm\/.*\.docker\.test\.ts$/,
     },
     { name: 'Chromium', reason: checkFile('/usr/bin/chromium'), files: /\.browser\.test\.ts$/ },
     {
@@ -33,7 +33,7 @@ export const findMissingTools = async (): Promise<readonly MissingTool[]> => {
       name: 'Redis',
       reason: findOnPath('redis-server') ? undefined : 'redis-server is not on the PATH',
       files:
-        /\/harness\/(queue\/(queue|attacks)|cli\/exit-codes|serve\/campaign\.browser)[.\w]*\.test\.ts$/,
+        /\/harness\/(executor\/queue\/(queue|attacks)|cli\/exit-codes|commands\/serve\/campaign\.browser)[.\w]*\.test\.ts$/,
     },
   ]
   return tools.filter((tool): tool is MissingTool => tool.reason !== undefined)

@@ -5,38 +5,40 @@
 
 /** Tests that need Linux: they use /proc, 127.0.0.2, GNU tar, or the helper programs for Linux containers. */
 const linuxOnly = [
-  'harness/cluster/docker/{engine,node,programs}',
-  'harness/cluster/docker/tunnel/tunnel',
-  'harness/vm/machine',
+  'harness/backends/docker/programs',
+  'harness/backends/shared/engine/engine',
+  'harness/backends/docker/tunnel/tunnel',
+  'harness/backends/vm/machine',
 ]
 
 const posixOnly = [
   // These tests start a POSIX shell, its tools or `#!` scripts, or send signals.
   'harness/cli/{campaign,ci,commands,complete,exit-codes,hunt,workflows}',
-  'harness/compose/interpolate',
+  'harness/targets/compose/interpolate',
   'harness/library/{docs,run/run}',
-  'harness/queue/*',
-  'harness/uncaught',
-  'harness/user-systems/{hosts,programs}',
+  'harness/executor/queue/*',
+  'harness/base/uncaught',
+  'harness/targets/{hosts,programs}',
   'systems/protocols/stdio/stdio',
   'results/store',
   // These tests make symbolic links or Unix sockets, or read the modes of files.
-  'harness/cluster/docker/{context,local-files,connection/connection}',
-  'harness/compose/rights',
-  'harness/minimize/minimize',
-  'harness/replay/received',
-  'harness/serve/server',
+  'harness/backends/docker/local-files',
+  'harness/backends/shared/engine/{context,connection/connection}',
+  'harness/targets/compose/rights',
+  'harness/search/minimize/minimize',
+  'harness/search/replay/received',
+  'harness/commands/serve/server',
   'results/archive/index',
   // These tests expect POSIX paths or quotes, or put a path into source code.
   'harness/behaviour',
   'harness/cli/{check-etcd-report,secrets,system-options}',
-  'harness/cluster/docker/temp-folder',
-  'harness/compose/compose',
-  'harness/replay/findings',
-  'harness/user-systems/{drivers,misbehaviour,odd-compose-files,resolve}',
+  'harness/base/temp-folder',
+  'harness/targets/compose/compose',
+  'harness/search/replay/findings',
+  'harness/targets/{drivers,misbehaviour,odd-compose-files,resolve}',
   'scripts/{docs,api/api}',
   // These tests remove open files, or expect the line ends and socket errors of POSIX.
-  'harness/node/{journal,world}',
+  'harness/backends/shared/node/{journal,world}',
 ]
 
 /** Returns patterns for Vitest's `exclude`. */

@@ -3,10 +3,10 @@
  * @module-tag nightly
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { RunningCluster } from '../../harness/cluster/cluster.ts'
-import { dockerCluster } from '../../harness/cluster/docker/docker.ts'
+import type { RunningCluster } from '../../harness/backends/cluster.ts'
+import { dockerCluster } from '../../harness/backends/docker/docker.ts'
+import { readOwnOptions } from '../../harness/base/options.ts'
 import type { ClusterNode, Json, Target } from '../../harness/index.ts'
-import { readOwnOptions } from '../../harness/options.ts'
 import protocol from '../protocols/mongodb.ts'
 import { openCommands } from './commands.ts'
 import system from './mongodb/index.ts'

@@ -4,8 +4,9 @@ import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { RunningCluster } from '../../harness/cluster/cluster.ts'
-import { dockerCluster } from '../../harness/cluster/docker/docker.ts'
+import type { RunningCluster } from '../../harness/backends/cluster.ts'
+import { dockerCluster } from '../../harness/backends/docker/docker.ts'
+import { readOwnOptions } from '../../harness/base/options.ts'
 import {
   type Call,
   DefiniteError,
@@ -15,7 +16,6 @@ import {
   type System,
   type Target,
 } from '../../harness/index.ts'
-import { readOwnOptions } from '../../harness/options.ts'
 import { commandIn } from '../../harness/testing/command.ts'
 import etcdSystem from '../etcd/index.ts'
 import redlock from '../redlock/index.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { collectDefaults } from '../../harness/define.ts'
+import { collectDefaults } from '../../harness/base/define.ts'
 import system from './index.ts'
 
 it('starts RabbitMQ nodes that know each other', () => {

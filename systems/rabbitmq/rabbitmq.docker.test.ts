@@ -3,9 +3,9 @@
  * @module-tag nightly
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { RunningCluster } from '../../harness/cluster/cluster.ts'
-import { dockerCluster } from '../../harness/cluster/docker/docker.ts'
-import { collectDefaults } from '../../harness/define.ts'
+import type { RunningCluster } from '../../harness/backends/cluster.ts'
+import { dockerCluster } from '../../harness/backends/docker/docker.ts'
+import { collectDefaults } from '../../harness/base/define.ts'
 import type { Client, LogCall, QueueCall } from '../../harness/index.ts'
 import { RabbitConnection } from './connection.ts'
 import { QUEUE_NAME } from './control.ts'

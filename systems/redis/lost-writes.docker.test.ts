@@ -1,7 +1,7 @@
 /** Reproduces a known result for Sentinel and for Redis Cluster: an isolated primary acknowledges writes that are then lost. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { RunningCluster } from '../../harness/cluster/cluster.ts'
-import { dockerCluster } from '../../harness/cluster/docker/docker.ts'
+import type { RunningCluster } from '../../harness/backends/cluster.ts'
+import { dockerCluster } from '../../harness/backends/docker/docker.ts'
 import { type Client, DefiniteError, type OptionValues, type SetCall } from '../../harness/index.ts'
 import redisCluster from './redis-cluster/index.ts'
 import redisSentinel from './redis-sentinel/index.ts'

@@ -3,8 +3,8 @@
  * @module-tag nightly
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { RunningCluster } from '../../harness/cluster/cluster.ts'
-import { dockerCluster } from '../../harness/cluster/docker/docker.ts'
+import type { RunningCluster } from '../../harness/backends/cluster.ts'
+import { dockerCluster } from '../../harness/backends/docker/docker.ts'
 import {
   type Client,
   type ClusterNode,

@@ -10,6 +10,7 @@ import { appendTo } from '../../checkers/core/maps.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { crdtDefinitions } from '../../checkers/weak-consistency/strong-eventual/crdts.ts'
 import { createStrongEventualChecker } from '../../checkers/weak-consistency/strong-eventual/index.ts'
+import { type Checker, type CrdtCall, defineWorkload } from '../../harness/index.ts'
 import {
   iterateRandomly,
   later,
@@ -17,8 +18,7 @@ import {
   stream,
   unorderedKey,
   untilAgreed,
-} from '../../harness/generators/index.ts'
-import { type Checker, type CrdtCall, defineWorkload } from '../../harness/index.ts'
+} from '../../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import { countMissing } from '../shared/sets.ts'
 import { restrictToType } from './on-type.ts'

@@ -1,6 +1,7 @@
 /** Generates updates for each CRDT type. They use few distinct values, so that they conflict. */
-import type { Draws } from '../../harness/generators/index.ts'
+
 import type { CrdtUpdate } from '../../harness/index.ts'
+import type { Draws } from '../../harness/run/generators/index.ts'
 
 /** The number of distinct set elements and map keys. */
 const DISTINCT_VALUES = 4

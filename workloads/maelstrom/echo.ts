@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { defineChecker, makeVerdict } from '../../checkers/shared/define-checker.ts'
-import { iterate } from '../../harness/generators/index.ts'
+import { iterate } from '../../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import {
   createMaelstromClaim,

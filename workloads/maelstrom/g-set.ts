@@ -1,14 +1,14 @@
 /** An eventually consistent grow-only set. Half of the operations are reads, which measure when an element reaches all nodes. */
 import { z } from 'zod'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
+import type { OpenClient, SetCall } from '../../harness/index.ts'
 import {
   iterateRandomly,
   later,
   milliseconds,
   stream,
   timeLimit,
-} from '../../harness/generators/index.ts'
-import type { OpenClient, SetCall } from '../../harness/index.ts'
+} from '../../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import { planFinalReads, selectSetChecker } from '../shared/sets.ts'
 import {

@@ -7,6 +7,7 @@ import type { Operation } from '../../checkers/core/history/history.ts'
 import { logChecker } from '../../checkers/data-types/log/index.ts'
 import { findPhaseStart } from '../../checkers/run/phases.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
+import type { Checker, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
 import {
   eachThread,
   later,
@@ -15,8 +16,7 @@ import {
   timeLimit,
   transactionOptions,
   transactions,
-} from '../../harness/generators/index.ts'
-import type { Checker, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
+} from '../../harness/run/generators/index.ts'
 import {
   findEndOffset,
   generateSendsAndPolls,

@@ -5,6 +5,7 @@ import type { History } from '../../checkers/core/history/history.ts'
 import { createCounterChecker } from '../../checkers/data-types/counter/index.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
+import type { Call, Checker, ProgramWorkload } from '../../harness/index.ts'
 import {
   iterateRandomly,
   later,
@@ -12,8 +13,7 @@ import {
   readByAll,
   stream,
   timeLimit,
-} from '../../harness/generators/index.ts'
-import type { Call, Checker, ProgramWorkload } from '../../harness/index.ts'
+} from '../../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import {
   createMaelstromClaim,

@@ -4,7 +4,6 @@ import type { Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { excuseDivergence } from '../../checkers/run/slow-host.ts'
 import { readObservations } from '../../checkers/shared/fault-events.ts'
-import { milliseconds } from '../../harness/generators/index.ts'
 import {
   type Body,
   type Call,
@@ -20,6 +19,7 @@ import {
   type ProgramWorkload,
   type Workload,
 } from '../../harness/index.ts'
+import { milliseconds } from '../../harness/run/generators/index.ts'
 
 /** An `error` reply with a definite code: the operation did not take effect. */
 export class DefiniteErrorReply extends DefiniteError {

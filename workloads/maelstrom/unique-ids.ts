@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { uniqueIdsChecker } from '../../checkers/data-types/unique-ids.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
-import { repeat } from '../../harness/generators/index.ts'
+import { repeat } from '../../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import {
   createMaelstromClaim,

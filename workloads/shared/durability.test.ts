@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
-import { done } from '../../harness/generators/index.ts'
 import type { Checker } from '../../harness/index.ts'
+import { done } from '../../harness/run/generators/index.ts'
 import { withFinalReads } from './durability.ts'
 
 const transact = (

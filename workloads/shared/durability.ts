@@ -13,6 +13,7 @@ import {
 } from '../../checkers/shared/define-checker.ts'
 import { abbreviateList, formatTime, pluralize } from '../../checkers/shared/format.ts'
 import { implies, listModelsForbidding } from '../../checkers/shared/promises.ts'
+import type { Anomaly, Checker, Generator, Plan } from '../../harness/index.ts'
 import {
   iterate,
   later,
@@ -22,8 +23,7 @@ import {
   type TransactionCall,
   timeLimit,
   untilAgreed,
-} from '../../harness/generators/index.ts'
-import type { Anomaly, Checker, Generator, Plan } from '../../harness/index.ts'
+} from '../../harness/run/generators/index.ts'
 import { type FinalRead, listFinalReads } from './settling.ts'
 
 type Step = readonly [kind: string, key: number, value: unknown]

@@ -2,8 +2,9 @@
  * Generators for Maelstrom's version of Jepsen's Kafka test: many short logs, one per key. A client polls the keys of its
  * latest assignment. At the end, every client reads every log from the beginning.
  */
-import { type Draws, milliseconds } from '../../harness/generators/index.ts'
+
 import type { Generator, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
+import { type Draws, milliseconds } from '../../harness/run/generators/index.ts'
 
 /** An offset for each key. */
 export type OffsetsByKey = ReadonlyMap<number, number>

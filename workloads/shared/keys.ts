@@ -1,5 +1,6 @@
 /** Shared options and generators for workloads with many short-lived keys. */
 import { GRACE_MS } from '../../checkers/shared/rules.ts'
+import type { Call, Generator, Key, Random } from '../../harness/index.ts'
 import {
   type Draws,
   iterateRandomly,
@@ -8,8 +9,7 @@ import {
   perKey,
   stream,
   untilSettled,
-} from '../../harness/generators/index.ts'
-import type { Call, Generator, Key, Random } from '../../harness/index.ts'
+} from '../../harness/run/generators/index.ts'
 
 export const threadsPerKeyOption = {
   type: 'integer',

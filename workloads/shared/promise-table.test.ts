@@ -11,8 +11,10 @@ import {
   implies,
 } from '../../checkers/shared/promises.ts'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
-import { loadCatalog } from '../../harness/catalog.ts'
-import { collectDefaults } from '../../harness/define.ts'
+import { loadCatalog } from '../../harness/base/catalog.ts'
+import { collectDefaults } from '../../harness/base/define.ts'
+import { type Call, type Generator, type Key, random, type Workload } from '../../harness/index.ts'
+import { canJudge, findLevel } from '../../harness/judge/promise.ts'
 import {
   done,
   milliseconds,
@@ -20,9 +22,7 @@ import {
   stagger,
   stream,
   timeLimit,
-} from '../../harness/generators/index.ts'
-import { type Call, type Generator, type Key, random, type Workload } from '../../harness/index.ts'
-import { canJudge, findLevel } from '../../harness/judge/promise.ts'
+} from '../../harness/run/generators/index.ts'
 import { simulate } from '../../harness/run/simulate-calls.ts'
 import { listPrefixAnomalies } from '../../harness/testing/prefixes.ts'
 import { fileStores, outboxStores, queueStores, watchStores } from '../testing/message-stores.ts'

@@ -10,8 +10,8 @@ import consistentPrefix from '../../checkers/weak-consistency/consistent-prefix.
 import { createEventualChecker } from '../../checkers/weak-consistency/eventual/index.ts'
 import readAfterWrite from '../../checkers/weak-consistency/read-after-write.ts'
 import { atLevel } from '../../checkers/weak-consistency/spectrum/at-level.ts'
-import { milliseconds, readKeys, untilAgreed } from '../../harness/generators/index.ts'
 import type { Checker, Key, Plan, RegisterCall } from '../../harness/index.ts'
+import { milliseconds, readKeys, untilAgreed } from '../../harness/run/generators/index.ts'
 import { listReadCalls } from './keys.ts'
 import type { promiseLevelsByWorkload } from './promise-table.ts'
 

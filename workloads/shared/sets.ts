@@ -1,8 +1,8 @@
 /** The checker and final reads of the grow-only set workloads, for each level of `promiseLevelsByWorkload.set`. */
 import { createSetChecker } from '../../checkers/data-types/set/index.ts'
 import { type OrderRule, orderRules } from '../../checkers/data-types/set/order.ts'
-import { milliseconds, unorderedKey, untilAgreed } from '../../harness/generators/index.ts'
 import type { Checker, Generator, Plan, SetCall } from '../../harness/index.ts'
+import { milliseconds, unorderedKey, untilAgreed } from '../../harness/run/generators/index.ts'
 import type { promiseLevelsByWorkload } from './promise-table.ts'
 
 type SetLevel = keyof typeof promiseLevelsByWorkload.set

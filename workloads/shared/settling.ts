@@ -1,7 +1,7 @@
 /** Finds the final reads of a history, for promises that let a replica lag for a while. */
 import type { Call, History, Operation } from '../../checkers/core/history/history.ts'
 import { explainMissingQuiescence, findLastFault } from '../../checkers/shared/quiescence.ts'
-import { milliseconds } from '../../harness/generators/index.ts'
+import { milliseconds } from '../../harness/run/generators/index.ts'
 
 export interface FinalRead<C extends Call> {
   readonly invoke: Operation<C>['invoke']

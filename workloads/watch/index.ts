@@ -10,8 +10,8 @@
 
 import { createWatchChecker, type WatchPromise } from '../../checkers/data-types/watch/index.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
-import { milliseconds, reserve, stream } from '../../harness/generators/index.ts'
 import { defineWorkload } from '../../harness/index.ts'
+import { milliseconds, reserve, stream } from '../../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import { CatchUpGenerator } from './catch-up.ts'
 import { WatcherGenerator } from './watcher.ts'

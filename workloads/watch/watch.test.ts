@@ -2,11 +2,11 @@
 
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../checkers/core/checker.ts'
-import { seconds } from '../../harness/clock.ts'
-import { phases, stagger, stream, timeLimit } from '../../harness/generators/index.ts'
+import { seconds } from '../../harness/base/clock.ts'
 import type { OptionValues } from '../../harness/index.ts'
 import { random, type WatchCall } from '../../harness/index.ts'
 import type { Generator } from '../../harness/plugin/generator.ts'
+import { phases, stagger, stream, timeLimit } from '../../harness/run/generators/index.ts'
 import { simulate } from '../../harness/run/simulate-calls.ts'
 import { type WatchBug, WatchServer } from '../testing/watch-server.ts'
 import workload from './index.ts'

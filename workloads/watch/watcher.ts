@@ -4,8 +4,8 @@
  * compacted, it resumes at the oldest remaining revision, or reads the current revision and resumes after it.
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { Draws, milliseconds, type Stream } from '../../harness/generators/index.ts'
 import type { Context, Generator, Step, WatchCall, WatchValue } from '../../harness/index.ts'
+import { Draws, milliseconds, type Stream } from '../../harness/run/generators/index.ts'
 
 export interface WatchOptions {
   /** How long each `watch` call collects events, in ms. */

@@ -1,7 +1,7 @@
 /** Generates the writers' calls: small transactions, and an occasional compaction up to the revision of a delete. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { Draws, type Stream } from '../../harness/generators/index.ts'
 import type { Context, Generator, Step, WatchCall, WatchedChange } from '../../harness/index.ts'
+import { Draws, type Stream } from '../../harness/run/generators/index.ts'
 
 /** The maximum number of keys in one transaction. */
 const MAX_KEYS_PER_TRANSACTION = 3

@@ -9,7 +9,7 @@ import { type EventInput, History } from '../../../checkers/core/history/history
 import { logChecker } from '../../../checkers/data-types/log/index.ts'
 import { correctLogHistories, logHistories } from '../../../checkers/testing/log.ts'
 import { propertyRuns } from '../../../checkers/testing/runs.ts'
-import { loadCatalog } from '../../catalog.ts'
+import { loadCatalog } from '../../base/catalog.ts'
 import { listPrefixAnomalies } from '../../testing/prefixes.ts'
 import { drawRun, huntFactory, simulateRun } from '../../testing/trials.ts'
 import type { CheckerChoice } from '../input.ts'

@@ -6,7 +6,7 @@ import {
   HistoryError,
 } from '../../../checkers/core/history/history.ts'
 import { toRecordable, UncomparableValue } from '../../../checkers/core/js-values.ts'
-import { UsageError } from '../../errors.ts'
+import { UsageError } from '../../base/errors.ts'
 import type { RecordedCall, RecordedEvent, Recorder } from './recorder.ts'
 
 /** An event in Jepsen's terms. `ok` happened, `fail` did not, and `info` may have. Events are listed in real-time order. */

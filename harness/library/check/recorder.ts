@@ -1,8 +1,8 @@
 /** Records the calls of a test as a history. */
 import type { EventInput, Key } from '../../../checkers/core/history/history.ts'
 import { toRecordable } from '../../../checkers/core/js-values.ts'
-import { monotonicMs } from '../../clock.ts'
-import { messageOf, UsageError } from '../../errors.ts'
+import { monotonicMs } from '../../base/clock.ts'
+import { messageOf, UsageError } from '../../base/errors.ts'
 
 /** An operation and its argument. */
 export interface RecordedCall {

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { historyWriters } from '../../../results/formats/write.ts'
 import { htmlReport } from '../../../results/report/html.ts'
 import { DEFAULT_STORE, files, storeFolders } from '../../../results/store.ts'
-import { wallTime } from '../../clock.ts'
+import { wallTime } from '../../base/clock.ts'
 import type { JudgedHistory } from './prepare.ts'
 
 /** Saves the history and its report in a new folder. @returns the path of the report */

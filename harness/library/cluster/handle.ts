@@ -1,8 +1,8 @@
 /** The cluster object that a user's test works with. */
 import type { Exit, Json } from '../../../checkers/shared/fault-events.ts'
-import { redirectSockets } from '../../cluster/docker/tunnel/redirect.ts'
-import { UsageError } from '../../errors.ts'
-import { settleAll } from '../../promises.ts'
+import { redirectSockets } from '../../backends/docker/tunnel/redirect.ts'
+import { UsageError } from '../../base/errors.ts'
+import { settleAll } from '../../base/promises.ts'
 import type { OwnerConnection } from './connection.ts'
 import type { ClusterLayout } from './messages.ts'
 import type { ActiveFault, Endpoint, HealEvidence, NodeInfo, TestCluster } from './types.ts'

@@ -1,7 +1,7 @@
 /** The messages between a user's process and the process that owns its cluster (`owner-main.ts`). */
 import type { Evidence, Exit, Json } from '../../../checkers/shared/fault-events.ts'
 import type { Reason } from '../../../results/outcome.ts'
-import type { ContainerAddress, TunnelRoute } from '../../cluster/cluster.ts'
+import type { ContainerAddress, TunnelRoute } from '../../backends/cluster.ts'
 import type { Endpoint, HealEvidence } from './types.ts'
 
 export interface InjectionResult {

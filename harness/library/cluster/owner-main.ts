@@ -3,10 +3,10 @@
  * to its parent closes, this one heals the faults and removes the containers. It also keeps timers, sockets and drivers
  * out of the user's process, and is not affected by that process' fake timers.
  */
-import { classifyError } from '../../classify-error.ts'
-import { cleanText } from '../../foreign-text.ts'
-import { killOwnTree } from '../../platform.ts'
-import { succeeds } from '../../promises.ts'
+import { classifyError } from '../../base/classify-error.ts'
+import { cleanText } from '../../base/foreign-text.ts'
+import { killOwnTree } from '../../base/platform.ts'
+import { succeeds } from '../../base/promises.ts'
 import type { OwnerMessage, OwnerRequest } from './messages.ts'
 import { ClusterOwner } from './owner.ts'
 

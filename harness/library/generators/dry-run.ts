@@ -1,7 +1,7 @@
 /** Shows what a generator does, without a system. */
 import type { Call, HistoryEvent } from '../../../checkers/core/history/history.ts'
-import { limit } from '../../generators/limits.ts'
 import type { Generator } from '../../plugin/generator.ts'
+import { limit } from '../../run/generators/limits.ts'
 import { simulate } from '../../run/simulate-calls.ts'
 
 export interface DryRunOptions<C extends Call = Call> {

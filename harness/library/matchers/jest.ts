@@ -2,7 +2,7 @@
  * `schism/jest`: importing it adds `toBeLinearizable` and `toBeConsistent` to Jest's global `expect`, which is also the
  * one of `@jest/globals`.
  */
-import { UsageError } from '../../errors.ts'
+import { UsageError } from '../../base/errors.ts'
 import { type HistoryMatchers, matchers } from './matchers.ts'
 
 export type { HistoryMatchers }

@@ -1,7 +1,7 @@
 /** Runs one program under one schedule, and records its history. */
 import type fc from 'fast-check'
 import { copyValue, formatValue, isPlainObject } from '../../../checkers/core/js-values.ts'
-import { UsageError } from '../../errors.ts'
+import { UsageError } from '../../base/errors.ts'
 import { BLOCKED, truncateText } from '../../judge/own-model.ts'
 import type { HistoryEvent } from '../check/read-history.ts'
 import { type AsyncMethods, argumentsToValue, recorder, wrapMethods } from '../check/recorder.ts'

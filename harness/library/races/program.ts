@@ -1,6 +1,6 @@
 /** Generates concurrent programs with fast-check. As in Lincheck, the threads run between a sequential prefix and suffix. */
 import fc from 'fast-check'
-import { UsageError } from '../../errors.ts'
+import { UsageError } from '../../base/errors.ts'
 
 export interface ProgramCall {
   /** The name of a method. */

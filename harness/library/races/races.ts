@@ -1,6 +1,6 @@
 /** Finds races in asynchronous code, and reports the smallest one. */
-import { wallTime } from '../../clock.ts'
-import { UsageError } from '../../errors.ts'
+import { wallTime } from '../../base/clock.ts'
+import { UsageError } from '../../base/errors.ts'
 import type { Model } from '../../judge/own-model.ts'
 import type { CallOf } from '../check/calls.ts'
 import { type CheckResult, ConsistencyError, toCheckResult, withReport } from '../check/check.ts'

@@ -14,7 +14,7 @@
  */
 import fc from 'fast-check'
 import { makeUnjudgedVerdict } from '../../../results/unjudged.ts'
-import { UsageError } from '../../errors.ts'
+import { UsageError } from '../../base/errors.ts'
 import type { JudgedHistory } from '../check/prepare.ts'
 import type { Recording } from '../check/read-history.ts'
 import { MAX_STEPS, type ObjectUnderTest, ProgramExecution } from './execute.ts'

@@ -2,7 +2,7 @@
  * `schism/run`: whole runs from code. Each function rejects unless its runs had the expected outcome, so a test that just
  * awaits it fails on a violation or a missing verdict. docs/guides/library-runs.md is the guide.
  */
-import { UsageError } from '../../errors.ts'
+import { UsageError } from '../../base/errors.ts'
 import { callInChildProcess } from './call.ts'
 import type { HuntOptions, Path, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
 import type { Result } from './result.ts'

@@ -3,12 +3,12 @@
  * executor's processes. If the caller dies, it aborts the call, and so leaves no faults or containers.
  */
 import type { Reason } from '../../../results/outcome.ts'
-import { classifyError } from '../../classify-error.ts'
-import { Interrupted } from '../../errors.ts'
-import { cleanText, mapStrings } from '../../foreign-text.ts'
-import { guardOutput } from '../../output-guard.ts'
-import { killOwnTree } from '../../platform.ts'
-import { classifyUncaught } from '../../uncaught.ts'
+import { classifyError } from '../../base/classify-error.ts'
+import { Interrupted } from '../../base/errors.ts'
+import { cleanText, mapStrings } from '../../base/foreign-text.ts'
+import { guardOutput } from '../../base/output-guard.ts'
+import { killOwnTree } from '../../base/platform.ts'
+import { classifyUncaught } from '../../base/uncaught.ts'
 import type { RunEvent } from './events.ts'
 import { createEventListeners } from './observe.ts'
 import { performCall, type RunCall } from './perform.ts'

@@ -2,7 +2,7 @@
 import type { HistoryEvent } from '../../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../../checkers/shared/fault-events.ts'
 import { defined } from '../../../results/defined.ts'
-import type { CommandContext } from '../commands/execution.ts'
+import type { CommandContext } from '../../commands/execution.ts'
 import type { RunEvent } from './events.ts'
 
 export const createEventListeners = (

@@ -1,6 +1,6 @@
 /** The options of the functions in `schism/run`. `parse-options.ts` checks them. */
 import type { EntryName, ParameterName } from '../../../results/run-parameters.ts'
-import type { Written, WrittenSystem } from '../../ci/config.ts'
+import type { Written, WrittenSystem } from '../../commands/ci/config.ts'
 import type { RunEvent } from './events.ts'
 
 /** A path relative to the working directory, or a file URL such as `new URL('./store.ts', import.meta.url)`. */

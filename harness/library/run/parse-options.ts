@@ -13,8 +13,13 @@ import {
   type RunParameters,
   toConfigName,
 } from '../../../results/run-parameters.ts'
-import { entrySystem, parseSettings, plugInOptions, schemaFromParser } from '../../ci/config.ts'
-import { optionRanges } from '../commands/ranges.ts'
+import {
+  entrySystem,
+  parseSettings,
+  plugInOptions,
+  schemaFromParser,
+} from '../../commands/ci/config.ts'
+import { optionRanges } from '../../commands/ranges.ts'
 import type { HuntOptions, ReplayOptions, ShrinkOptions, TestOptions } from './options.ts'
 
 /** Like `schemaFromParser`, but the error message quotes the invalid value, because the caller may have computed it. */

@@ -4,18 +4,22 @@ import { join, resolve } from 'node:path'
 import { defined } from '../../../results/defined.ts'
 import { conclude } from '../../../results/outcome.ts'
 import { DEFAULT_STORE, files } from '../../../results/store.ts'
+import { type Batch, executeBatch } from '../../commands/batch.ts'
+import type { CommandContext } from '../../commands/execution.ts'
+import { describeHuntReport, executeHunt } from '../../commands/hunt.ts'
+import { planReplay } from '../../commands/replay.ts'
+import { describeShrinkResult, executeShrink } from '../../commands/shrink.ts'
+import { planTest } from '../../commands/test.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { CombinedConclusion } from '../../judge/conclusions.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
-import type { MinimizedFinding } from '../../minimize/minimize.ts'
-import { findRunArgument } from '../../replay/find-run.ts'
-import { loadRecordedRun, type RecordedRun, type ReplayOverrides } from '../../replay/recorded.ts'
-import { type Batch, executeBatch } from '../commands/batch.ts'
-import type { CommandContext } from '../commands/execution.ts'
-import { describeHuntReport, executeHunt } from '../commands/hunt.ts'
-import { planReplay } from '../commands/replay.ts'
-import { describeShrinkResult, executeShrink } from '../commands/shrink.ts'
-import { planTest } from '../commands/test.ts'
+import type { MinimizedFinding } from '../../search/minimize/minimize.ts'
+import { findRunArgument } from '../../search/replay/find-run.ts'
+import {
+  loadRecordedRun,
+  type RecordedRun,
+  type ReplayOverrides,
+} from '../../search/replay/recorded.ts'
 import {
   type CommonSettings,
   parseHuntOptions,

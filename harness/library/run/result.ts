@@ -2,7 +2,7 @@
 import type { RunSize } from '../../../results/finding.ts'
 import { listErrorReasons, type Outcome, type Reason } from '../../../results/outcome.ts'
 import type { FoundAnomaly } from '../../../results/run.ts'
-import type { KeptNode } from '../../cluster/cluster.ts'
+import type { KeptNode } from '../../backends/cluster.ts'
 
 export interface Result {
   /**

@@ -1,9 +1,9 @@
 /** `schism/workloads`: the built-in workloads, as parts of a user's own. */
-import { listPlugInNames, loadPlugIn } from '../../catalog.ts'
-import { UsageError } from '../../errors.ts'
+import { listPlugInNames, loadPlugIn } from '../../base/catalog.ts'
+import { UsageError } from '../../base/errors.ts'
+import { suggestion } from '../../base/suggestion.ts'
 import type { WorkloadName } from '../../plugin/names.ts'
 import type { Workload } from '../../plugin/workload.ts'
-import { suggestion } from '../../suggestion.ts'
 
 export type { Plan, PlanContext, Workload } from '../../plugin/workload.ts'
 export type { WorkloadName }

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
-import { collectDefaults } from '../../../harness/define.ts'
+import { collectDefaults } from '../../../harness/base/define.ts'
 import { type ClusterNode, DefiniteError, type RegisterCall } from '../../../harness/index.ts'
 import { failureOf, Loopback, makeStubCluster } from '../../../harness/testing/loopback.ts'
 import { SERVER_PORT } from '../../shared/redis.ts'

@@ -3,7 +3,7 @@
 import { getEventListeners } from 'node:events'
 import type { Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
-import { collectDefaults } from '../../../harness/define.ts'
+import { collectDefaults } from '../../../harness/base/define.ts'
 import { DefiniteError, Refused, type RegisterCall } from '../../../harness/index.ts'
 import { failureOf, Loopback, makeStubCluster } from '../../../harness/testing/loopback.ts'
 import { type CommandHandlers, replyWith, startScriptedServer } from '../testing/scripted-server.ts'

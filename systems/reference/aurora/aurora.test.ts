@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
+import { SimDisk } from '../../../harness/backends/shared/simulated/disk.ts'
 import type { Storage } from '../../../harness/index.ts'
 import {
   drawRun,

@@ -1,8 +1,8 @@
 /** @module-tag slow */
 import { describe, expect, test } from 'vitest'
-import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
+import { ignoredAssertions } from '../../../harness/backends/shared/node/assertions.ts'
+import { SimDisk } from '../../../harness/backends/shared/simulated/disk.ts'
 import type { Body, World } from '../../../harness/index.ts'
-import { ignoredAssertions } from '../../../harness/node/assertions.ts'
 import {
   drawRun,
   huntFactory,

@@ -1,9 +1,9 @@
 /** Several groups on the same three nodes, in the simulation: each has its own leader, log and state machine. */
 import { expect, test } from 'vitest'
-import { milliseconds } from '../../../harness/clock.ts'
-import { SimNetwork } from '../../../harness/cluster/sim/network.ts'
-import { SimNode } from '../../../harness/cluster/sim/node.ts'
-import { Scheduler } from '../../../harness/cluster/sim/scheduler.ts'
+import { SimNetwork } from '../../../harness/backends/shared/simulated/network.ts'
+import { Scheduler } from '../../../harness/backends/shared/simulated/scheduler.ts'
+import { SimNode } from '../../../harness/backends/sim/node.ts'
+import { milliseconds } from '../../../harness/base/clock.ts'
 import { type Message, random } from '../../../harness/index.ts'
 import type { StateMachine } from '../shared/logged-machine.ts'
 import { Groups } from './groups.ts'

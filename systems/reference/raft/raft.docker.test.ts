@@ -1,7 +1,7 @@
 /** Raft as processes in containers: kills, power failures and partitions. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { RunningCluster } from '../../../harness/cluster/cluster.ts'
-import { dockerCluster } from '../../../harness/cluster/docker/docker.ts'
+import type { RunningCluster } from '../../../harness/backends/cluster.ts'
+import { dockerCluster } from '../../../harness/backends/docker/docker.ts'
 import type { Client, ClusterNode, RegisterCall } from '../../../harness/index.ts'
 import system from './index.ts'
 

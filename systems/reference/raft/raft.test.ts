@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
+import { SimDisk } from '../../../harness/backends/shared/simulated/disk.ts'
 import { huntFactory, listInvalidRuns } from '../../../harness/testing/trials.ts'
 import { type Entry, Log } from './log.ts'
 import { applyChange, type Configuration, isMajority, isVoter, promote } from './membership.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
+import { ignoredAssertions } from '../../../harness/backends/shared/node/assertions.ts'
+import { SimDisk } from '../../../harness/backends/shared/simulated/disk.ts'
 import type { World } from '../../../harness/index.ts'
-import { ignoredAssertions } from '../../../harness/node/assertions.ts'
 import { LockLeases, type LockOrStoreRequest, Locks, StoreWithLocks } from './locks.ts'
 
 const key = 'l'

@@ -1,6 +1,6 @@
 /** Tests a shard's state: versions, prepared transactions, outcomes, and the log. */
 import { describe, expect, test } from 'vitest'
-import { SimDisk } from '../../../harness/cluster/sim/disk.ts'
+import { SimDisk } from '../../../harness/backends/shared/simulated/disk.ts'
 import type { Write } from '../shared/transactions/messages.ts'
 import { Versions } from '../shared/transactions/versions.ts'
 import type { Bug } from './bugs.ts'

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http'
 import { afterEach, describe, expect, test } from 'vitest'
-import { collectDefaults } from '../../../harness/define.ts'
+import { collectDefaults } from '../../../harness/base/define.ts'
 import { DefiniteError, MalformedAnswer, type ObjectCall, Refused } from '../../../harness/index.ts'
 import { failureOf, Loopback, onLoopback } from '../../../harness/testing/loopback.ts'
 import { createClients } from './clients.ts'

@@ -1,6 +1,6 @@
-import { SimDisk } from '../../../../harness/cluster/sim/disk.ts'
+import { ignoredAssertions } from '../../../../harness/backends/shared/node/assertions.ts'
+import { SimDisk } from '../../../../harness/backends/shared/simulated/disk.ts'
 import type { Body, Storage, World } from '../../../../harness/index.ts'
-import { ignoredAssertions } from '../../../../harness/node/assertions.ts'
 
 /** A `World` in which the test controls time and the wall clock. It records the messages that the node sends. */
 export class TestWorld implements World {

@@ -1,0 +1,225 @@
+/**
+ * Support for JavaScript values that JSON cannot represent: `Date`, `Map`, `Set`, `bigint`, typed arrays, errors and class
+ * instances. Each value has a canonical text, and two values are equal if their texts are. That is the equality of
+ * `assert.deepStrictEqual`, except that -0 equals 0, a `Buffer` equals a `Uint8Array`, and a property that is undefined
+ * equals a missing one.
+ *
+ * Types are detected by their tags and not by `instanceof`, because Jest and iframes give a test its own `Map` and `Date`.
+ */
+/** Thrown for a value that cannot be inspected and compared, such as a function or an object with private fields. */
+export class UncomparableValue extends Error {
+    name = 'UncomparableValue';
+}
+export const isJsValue = (value) => typeof value?.$js === 'string' &&
+    Object.keys(value).length === 1;
+/**
+ * Formats a value much like source code: `Map { "a" => 1n }`. O(size · log size)
+ * @param order `kept` distinguishes maps, sets and objects that differ only in the order of their entries
+ * @throws UncomparableValue
+ */
+export const formatValue = (value, order = 'ignored') => {
+    const parents = new Set();
+    const braces = (texts) => texts.length === 0 ? '{}' : `{ ${(order === 'kept' ? texts : texts.sort()).join(', ')} }`;
+    const fields = (object) => Object.entries(object)
+        .filter(([, inner]) => inner !== undefined || order === 'kept')
+        .map(([name, inner]) => `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${format(inner)}`);
+    const formatObject = (object) => {
+        const kind = getTypeTag(object);
+        if (isPlainObject(object))
+            return isJsValue(object) ? object.$js : braces(fields(object));
+        if (isBinary(object))
+            return `${kind} [${elementsOf(object).join(', ')}]`;
+        const content = kind !== 'DOMException' && hasPrivateFields(object.constructor)
+            ? undefined
+            : formatContent(kind, object);
+        if (content !== undefined) {
+            const own = fields(pickExtraFields(kind, object));
+            return own.length === 0 ? content : `${content} ${braces(own)}`;
+        }
+        if (isTransparent(object))
+            return `${classOf(object)} ${braces(fields(object))}`;
+        if (hasJson(object)) {
+            const own = Object.keys(object).length === 0 ? '' : ` ${braces(fields(object))}`;
+            return `${classOf(object)}(${format(object.toJSON())})${own}`;
+        }
+        throw new UncomparableValue(`the content of a ${classOf(object)} is hidden, so it cannot be compared; use plain data, or give it toJSON()`);
+    };
+    const formatContent = (kind, object) => {
+        if (kind === 'Array')
+            return `[${Array.from(object, format).join(', ')}]`;
+        if (kind === 'Date')
+            return `Date(${object.toJSON()})`;
+        if (kind === 'RegExp')
+            return String(object);
+        if (isError(kind))
+            return `${errorName(object)}(${format(object.message)})`;
+        if (kind === 'Set')
+            return `Set ${braces(Array.from(object, format))}`;
+        if (kind !== 'Map')
+            return undefined;
+        const entries = [...object];
+        return `Map ${braces(entries.map(([key, inner]) => `${format(key)} => ${format(inner)}`))}`;
+    };
+    const format = (inner) => {
+        if (typeof inner !== 'object' || inner === null)
+            return formatPrimitive(inner);
+        if (parents.has(inner))
+            throw new UncomparableValue('a value that contains itself cannot be compared');
+        parents.add(inner);
+        const text = formatObject(inner);
+        parents.delete(inner);
+        return text;
+    };
+    return format(value);
+};
+const isError = (kind) => kind === 'Error' || kind === 'DOMException';
+/** The additional properties of an array, an error or a collection, such as an error's `cause`. */
+const pickExtraFields = (kind, value) => {
+    const entries = Object.entries(value);
+    if (kind === 'Array')
+        return Object.fromEntries(entries.filter(([name]) => !/^\d+$/.test(name)));
+    if (!isError(kind))
+        return value;
+    const { cause, errors } = value;
+    const extra = [
+        ...entries,
+        ...Object.entries({ cause, errors }).filter(([, one]) => one !== undefined),
+    ];
+    return Object.fromEntries(extra.filter(([name]) => !['name', 'message', 'stack'].includes(name)));
+};
+const formatPrimitive = (value) => {
+    if (typeof value === 'function' || typeof value === 'symbol')
+        throw new UncomparableValue(`a ${typeof value} cannot be compared; use plain data`);
+    if (typeof value === 'bigint')
+        return `${value}n`;
+    return typeof value === 'string' ? JSON.stringify(value) : String(value);
+};
+/**
+ * A deep copy that keeps classes. An object with hidden content cannot be copied, and is shared.
+ * `structuredClone` would turn class instances into plain objects.
+ */
+export const copyValue = (value, copies = new Map()) => {
+    if (typeof value !== 'object' || value === null)
+        return value;
+    if (copies.has(value))
+        return copies.get(value);
+    const kind = getTypeTag(value);
+    if (isBinary(value))
+        return copyBinary(value);
+    if (kind === 'URL')
+        return new URL(String(value));
+    const copy = makeEmpty(kind, value);
+    if (copy === undefined)
+        return value;
+    copies.set(value, Object.setPrototypeOf(copy, Object.getPrototypeOf(value)));
+    if (kind === 'Map')
+        for (const [key, inner] of value)
+            Map.prototype.set.call(copy, copyValue(key, copies), copyValue(inner, copies));
+    if (kind === 'Set')
+        for (const inner of value)
+            Set.prototype.add.call(copy, copyValue(inner, copies));
+    for (const [name, inner] of Object.entries(value))
+        Object.defineProperty(copy, name, { ...ordinaryProperty, value: copyValue(inner, copies) });
+    return copy;
+};
+const ordinaryProperty = { writable: true, enumerable: true, configurable: true };
+const makeEmpty = (kind, value) => {
+    if (kind === 'Array')
+        return new Array(value.length);
+    if (kind === 'Date')
+        return new Date(value.getTime());
+    if (kind === 'Map')
+        return new Map();
+    if (kind === 'Set')
+        return new Set();
+    return isPlainObject(value) || isTransparent(value) ? {} : undefined;
+};
+/** Maps each `JsValue` placeholder to a copy of the original value, so that `fromRecordable` can restore it. */
+const originals = new WeakMap();
+/**
+ * Copies a value for recording in a history. JSON data stays as it is, and everything else becomes a `JsValue` placeholder.
+ * @throws UncomparableValue
+ */
+export const toRecordable = (value) => {
+    // Called only for its checks: it throws on cycles and on hidden content at any depth.
+    formatValue(value);
+    return mapPlainData(value, (leaf) => {
+        if (isJsValue(leaf))
+            return leaf;
+        if (typeof leaf === 'number' && Number.isFinite(leaf))
+            return leaf + 0;
+        if (leaf == null || typeof leaf === 'string' || typeof leaf === 'boolean')
+            return leaf;
+        const recordable = { $js: formatValue(leaf) };
+        originals.set(recordable, copyValue(leaf));
+        return recordable;
+    });
+};
+/**
+ * Returns a fresh copy of the value that `toRecordable` was given.
+ * @throws UncomparableValue if only the text is left, as in a history that was read from a file
+ */
+export const fromRecordable = (value) => mapPlainData(value, (leaf) => {
+    if (!isJsValue(leaf))
+        return leaf;
+    if (originals.has(leaf))
+        return copyValue(originals.get(leaf));
+    throw new UncomparableValue(`a file has only the text of ${leaf.$js}, and not the value`);
+});
+const mapPlainData = (value, change) => {
+    if (Array.isArray(value) && Object.keys(value).length <= value.length)
+        return Array.from(value, (inner) => mapPlainData(inner, change));
+    if (typeof value !== 'object' || value === null || !isPlainObject(value) || isJsValue(value))
+        return change(value);
+    const entries = Object.entries(value);
+    return Object.fromEntries(entries.map(([name, inner]) => [name, mapPlainData(inner, change)]));
+};
+/**
+ * Returns an object's built-in type tag, such as `Array`, `Map` or `Uint8Array`. Plain objects and most classes give
+ * `Object`.
+ */
+export const getTypeTag = (value) => Object.prototype.toString.call(value).slice(8, -1);
+const classOf = (value) => value.constructor?.name || getTypeTag(value);
+/** Returns the error's class name, followed by its `name` if that says more. Many subclasses of `Error` do not set `name`. */
+const errorName = (error) => ['Error', classOf(error)].includes(error.name)
+    ? classOf(error)
+    : `${classOf(error)} ${error.name}`;
+export const isPlainObject = (value) => {
+    const prototype = Object.getPrototypeOf(value);
+    const isDirect = prototype === null || Object.getPrototypeOf(prototype) === null;
+    return isDirect && getTypeTag(value) === 'Object' && !hasSymbolKeys(value);
+};
+const hasSymbolKeys = (value) => Object.getOwnPropertySymbols(value).some((key) => Object.prototype.propertyIsEnumerable.call(value, key));
+const hasJson = (value) => typeof value.toJSON === 'function';
+/** Whether all state of a class instance is in its enumerable properties. */
+const isTransparent = (value) => {
+    const { length } = Object.keys(value);
+    const areAllVisible = length > 0 && length === Reflect.ownKeys(value).length;
+    return getTypeTag(value) === 'Object' && areAllVisible && !hasPrivateFields(value.constructor);
+};
+const privateClasses = new WeakMap();
+/** Whether a class has private fields. Reflection cannot see them, so this searches the class's source text. */
+const hasPrivateFields = (type) => {
+    if (typeof type !== 'function')
+        return false;
+    if (!privateClasses.has(type)) {
+        const isOwn = /\.#[\p{ID_Start}$_]|(__private|_?classPrivateField)(Get|Set|Add)/u.test(String(type));
+        privateClasses.set(type, isOwn || hasPrivateFields(Object.getPrototypeOf(type)));
+    }
+    return privateClasses.get(type);
+};
+const isBinary = (value) => ArrayBuffer.isView(value) || getTypeTag(value) === 'ArrayBuffer';
+const elementsOf = (binary) => {
+    if (!ArrayBuffer.isView(binary))
+        return new Uint8Array(binary);
+    if (getTypeTag(binary) !== 'DataView')
+        return binary;
+    return new Uint8Array(binary.buffer, binary.byteOffset, binary.byteLength);
+};
+const copyBinary = (binary) => {
+    // Uses the `slice` of `Uint8Array`, because the `slice` of a `Buffer` shares memory instead of copying.
+    const elements = Uint8Array.prototype.slice.call(elementsOf(binary));
+    if (!ArrayBuffer.isView(binary))
+        return elements.buffer;
+    return getTypeTag(binary) === 'DataView' ? new DataView(elements.buffer) : elements;
+};

@@ -1,0 +1,108 @@
+/** The broadcasts and reads of each channel, with messages numbered in the order of their first appearance. */
+import { FAIL, INVOKE, NEMESIS, NONE, OK, } from '../../core/history/history.ts';
+import { internKey } from '../../core/maps.ts';
+import { NotInModel, primitive, show } from '../../core/model.ts';
+import { readList, unexpectedOperationError } from '../../shared/define-checker.ts';
+import { findNodeName } from '../../shared/quiescence.ts';
+export class BroadcastChannel {
+    history;
+    key;
+    reads = [];
+    sent = 0;
+    acknowledged = 0;
+    /**
+     * These three arrays are indexed by message number. They hold the message's value, and the positions at which its
+     * broadcast was invoked and acknowledged. A position is NONE if there is no such event or the broadcast failed.
+     */
+    messages = [];
+    starts = [];
+    acks = [];
+    /** Indexed by message number: the sending node, and the messages that the sender had delivered before it sent this one. */
+    senders = [];
+    after = [];
+    numbers = new Map();
+    constructor(history, 
+    /** The key that names the channel; undefined if the operations have no key. */
+    key) {
+        this.history = history;
+        this.key = key;
+    }
+    /** Returns the number of a message, and assigns the next free number to a new message. */
+    number(message) {
+        const name = primitive(message);
+        const number = internKey(this.numbers, name);
+        if (number < this.messages.length)
+            return number;
+        this.messages.push(name);
+        this.starts.push(NONE);
+        this.acks.push(NONE);
+        this.senders.push('');
+        this.after.push([]);
+        return number;
+    }
+    /** Whether a broadcast of the message was invoked before this position and did not fail. */
+    isSentBy(message, position) {
+        const start = this.starts[message];
+        return start !== NONE && start < position;
+    }
+}
+const MESSAGE_BYTES = 200;
+export const readChannels = (history, meter) => {
+    const { type, process, f, key, partner } = history.columns;
+    const channels = new Map();
+    for (let position = 0; position < history.length; position++) {
+        meter.step();
+        if (process[position] === NEMESIS)
+            continue;
+        const at = key[position];
+        const channel = channels.get(at) ?? new BroadcastChannel(history, history.keys[at]);
+        channels.set(at, channel);
+        const name = history.fs[f[position]];
+        if (name !== 'broadcast' && name !== 'read')
+            throw unexpectedOperationError(history, position, 'broadcast or read');
+        const before = channel.messages.length;
+        if (name === 'broadcast' && type[position] === INVOKE)
+            addBroadcast(channel, position);
+        if (name === 'read' && type[position] === OK)
+            addRead(channel, partner[position], position);
+        if (channel.messages.length > before)
+            meter.hold((channel.messages.length - before) * MESSAGE_BYTES);
+    }
+    return [...channels.values()];
+};
+const addBroadcast = (channel, start) => {
+    const { history } = channel;
+    const { value, partner, type, index } = history.columns;
+    const end = partner[start];
+    channel.sent++;
+    if (end !== NONE && type[end] === FAIL)
+        return;
+    const message = channel.number(readMessage(value.at(start)));
+    if (channel.starts[message] !== NONE)
+        throw new NotInModel(`operation ${index[start]}: ${show(channel.messages[message])} is the message of operation ` +
+            `${index[channel.starts[message]]} as well`);
+    channel.starts[message] = start;
+    channel.senders[message] = nameReplica(history, start);
+    if (end === NONE || type[end] !== OK)
+        return;
+    channel.acks[message] = end;
+    channel.acknowledged++;
+    channel.after[message] = readCauses(value.at(end)).map((one) => channel.number(one));
+};
+const addRead = (channel, start, end) => {
+    const { history } = channel;
+    const messages = Int32Array.from(readList(history, end), (one) => channel.number(one));
+    const at = history.columns.key[start];
+    channel.reads.push({
+        start,
+        end,
+        messages,
+        key: at === NONE ? history.keys.length : at,
+        site: nameReplica(history, start),
+    });
+};
+/** Returns the name of the node that ran an operation, or of its process if the history names no nodes. */
+const nameReplica = (history, start) => findNodeName(history, start) ?? `process ${history.columns.process[start]}`;
+const readMessage = (value) => (isObject(value) ? value.message : value);
+const readCauses = (value) => isObject(value) && Array.isArray(value.after) ? value.after : [];
+const isObject = (value) => typeof value === 'object' && value !== null && !Array.isArray(value);

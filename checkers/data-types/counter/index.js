@@ -1,0 +1,81 @@
+import { NEMESIS, NONE, OK } from '../../core/history/history.ts';
+import { NotInModel } from '../../core/model.ts';
+import { defineOptions, findInitialValue } from '../../shared/checker-options.ts';
+import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts';
+import { explainUnhealedFault, findNodeName, findQuiescence } from '../../shared/quiescence.ts';
+import { formatOutOfBounds } from './anomalies.ts';
+import { CounterBounds } from './bounds.ts';
+export const createCounterChecker = (options) => definePerKeyChecker('counter', (history, meter) => {
+    const { reads: judged = 'all', ...initialValues } = options;
+    const initial = (findInitialValue(initialValues, history) ?? 0);
+    const final = judged === 'final' ? findFinalReadStarts(history) : undefined;
+    const bounds = new CounterBounds(history, initial, (start) => final?.has(start) ?? true, meter);
+    const { low, high, reads } = bounds;
+    const stats = {
+        adds: bounds.adds,
+        acknowledged: bounds.acknowledged,
+        reads,
+        tooLow: low.length,
+        tooHigh: high.length,
+    };
+    return makeVerdict([
+        formatOutOfBounds(history, 'too-low', low, initial),
+        formatOutOfBounds(history, 'too-high', high, initial),
+    ], [final === undefined ? undefined : explainUnhealedFault(history)], stats, reads > 0
+        ? undefined
+        : `the counter was never read${final === undefined ? '' : ' once all adds were over'}`);
+});
+export const counterChecker = createCounterChecker({});
+/**
+ * Returns the positions at which the final reads were invoked. A read is final if it begins after all adds and faults, and
+ * no other read of the same node begins after it ends. If the history names no nodes, all reads count as reads of one node.
+ */
+const findFinalReadStarts = (history) => {
+    const { type, process, partner, f } = history.columns;
+    const quiescentFrom = findQuiescence(history);
+    const latest = new Map();
+    const final = new Set();
+    for (let end = history.length - 1; end > quiescentFrom; end--) {
+        if (type[end] !== OK || process[end] === NEMESIS || history.fs[f[end]] !== 'read')
+            continue;
+        const start = partner[end];
+        if (start <= quiescentFrom)
+            continue;
+        const node = findNodeName(history, start);
+        const next = latest.get(node) ?? NONE;
+        if (end > next)
+            final.add(start);
+        latest.set(node, Math.max(next, start));
+    }
+    return final;
+};
+/**
+ * Validates the initial values.
+ * @throws NotInModel if one is not an integer
+ */
+const requireIntegers = (initialValues) => {
+    const { initial, initials = {} } = initialValues;
+    for (const value of [initial ?? 0, ...Object.values(initials)])
+        if (!Number.isSafeInteger(value))
+            throw new NotInModel(`initial state ${JSON.stringify(value)}: expected a whole number`);
+    return initialValues;
+};
+export default {
+    summary: 'every read of a counter lies between the acknowledged and the attempted sum',
+    check: counterChecker,
+    configurable: defineOptions({
+        initial: {
+            type: 'integer',
+            summary: 'initial value',
+            min: Number.MIN_SAFE_INTEGER,
+            max: Number.MAX_SAFE_INTEGER,
+            default: 0,
+        },
+        reads: {
+            type: 'choice',
+            summary: 'check all reads, or only the last ones of each node after all adds',
+            choices: ['all', 'final'],
+            default: 'all',
+        },
+    }, (options, initialValues) => createCounterChecker({ ...options, ...requireIntegers(initialValues) }), true),
+};

@@ -1,0 +1,143 @@
+/** Reconstructs the partitions from all operations: the offsets of each message, and the messages at each offset. */
+import { FAIL, OK } from '../../core/history/history.ts';
+import { NotInModel } from '../../core/model.ts';
+export class LogMessage {
+    partition;
+    value;
+    /** The operation that sent the message. */
+    sender;
+    /** The first and the last operation that polled the message. */
+    poller;
+    lastPoller;
+    /**
+     * Whether a successful operation polled the message. An aborted transaction does not count, because its polls are rolled
+     * back.
+     */
+    isDelivered = false;
+    /**
+     * The operation that proves the message was committed: either its acknowledged send, or the first poll that returned any
+     * message of the same transaction.
+     */
+    confirmation;
+    /** One observation for each offset at which the message was seen. In a correct log, there is at most one. */
+    observations = [];
+    constructor(partition, value) {
+        this.partition = partition;
+        this.value = value;
+    }
+    get offset() {
+        return this.observations[0]?.offset;
+    }
+}
+export class Partition {
+    name;
+    messages = new Map();
+    /** The first message seen at each offset. */
+    first = new Map();
+    /** Pairs of observations of different messages at the same offset. */
+    conflicts = [];
+    sortedOffsets;
+    constructor(name) {
+        this.name = name;
+    }
+    message(value) {
+        const known = this.messages.get(value);
+        if (known !== undefined)
+            return known;
+        const message = new LogMessage(this, value);
+        this.messages.set(value, message);
+        return message;
+    }
+    observe(message, offset, operation) {
+        if (message.observations.some((observation) => observation.offset === offset))
+            return;
+        const observation = { offset, message, operation };
+        message.observations.push(observation);
+        const first = this.first.get(offset);
+        if (first === undefined)
+            this.first.set(offset, observation);
+        else
+            this.conflicts.push([first, observation]);
+    }
+    /** The observation with the lowest offset in the range [from, to), if any. */
+    firstBetween(from, to) {
+        this.sortedOffsets ??= Float64Array.from(this.first.keys()).sort();
+        const offsets = this.sortedOffsets;
+        let low = 0;
+        let high = offsets.length;
+        while (low < high) {
+            const middle = (low + high) >> 1;
+            if (offsets[middle] < from)
+                low = middle + 1;
+            else
+                high = middle;
+        }
+        const offset = offsets[low];
+        return offset !== undefined && offset < to ? this.first.get(offset) : undefined;
+    }
+}
+/**
+ * Builds the partitions from all sends and polls.
+ * @throws NotInModel if a message was sent twice, because its copies could not be told apart
+ */
+export const collectPartitions = (operations, step) => {
+    const partitions = new Map();
+    const getPartition = (name) => {
+        const partition = partitions.get(name) ?? new Partition(name);
+        partitions.set(name, partition);
+        return partition;
+    };
+    for (const operation of operations)
+        for (const part of operation.parts) {
+            step();
+            const partition = getPartition(part.partition);
+            if (part.kind === 'send') {
+                const message = partition.message(part.message);
+                if (message.sender !== undefined)
+                    throw new NotInModel(`message ${part.message} was sent twice to partition ${part.partition}: expected different messages`);
+                message.sender = operation;
+                if (operation.type === OK && part.offset !== undefined)
+                    partition.observe(message, part.offset, operation);
+            }
+            else
+                for (const [offset, value] of part.messages) {
+                    step();
+                    const message = partition.message(value);
+                    message.poller ??= operation;
+                    message.lastPoller = operation;
+                    message.isDelivered ||= operation.type === OK;
+                    if (offset !== undefined)
+                        partition.observe(message, offset, operation);
+                }
+        }
+    for (const operation of operations)
+        confirmMessages(operation, partitions);
+    return partitions;
+};
+/**
+ * Marks all messages of `sender` as committed if the operation was acknowledged, or if any of its messages was polled. The
+ * sends of one operation are atomic, so they are then all in the log, at the offsets that they reported.
+ */
+const confirmMessages = (sender, partitions) => {
+    if (sender.type === FAIL)
+        return;
+    const sends = sender.parts
+        .filter((part) => part.kind === 'send')
+        .map(({ partition, message, offset }) => ({
+        message: partitions.get(partition).message(message),
+        offset,
+    }));
+    const pollers = sends.flatMap(({ message }) => message.poller ?? []).sort((a, b) => a.end - b.end);
+    const confirmation = sender.type === OK ? sender : pollers[0];
+    if (confirmation === undefined)
+        return;
+    for (const { message, offset } of sends) {
+        message.confirmation = confirmation;
+        if (offset !== undefined)
+            message.partition.observe(message, offset, sender);
+    }
+};
+/** Lists the operations that prove a message was at an offset. For an indeterminate send, this includes the confirming poll. */
+export const proveObservation = ({ operation, message, }) => operation === message.sender ? [operation, message.confirmation ?? operation] : [operation];
+export const isAcknowledged = ({ confirmation }) => confirmation !== undefined;
+export const isAborted = ({ sender }) => sender?.type === FAIL;

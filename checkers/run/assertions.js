@@ -1,0 +1,69 @@
+import { NEMESIS } from '../core/history/history.ts';
+import { findObservations, nameEpisode, readEpisodes, } from '../shared/fault-events.ts';
+import { formatTime, pluralize } from '../shared/format.ts';
+/** Matches the operating system's errors for a failed or full disk and for a lack of resources, and reports of failed I/O. */
+const IO_ERROR = /\b(EIO|ENOSPC|EROFS|EDQUOT|EMFILE|ENOMEM)\b|no space left|input\/output error|read-only file system|too many open files|cannot allocate memory|\b(write|read|f?sync|flush|disk|i\/o) (error|fail)|\b(error|failed|unable)( to)? (writ|f?sync|flush)/i;
+/** Details often have a whole stack trace, which is too much for a failure that needs no attention. */
+const NOTE_LENGTH = 240;
+const PROBE_NOTE = 'The assertion failed at the end, while schism checked that the system still answers. The history lacks the operations of that check';
+export const assertionChecker = (history) => {
+    const failures = findObservations(history, 'assertion');
+    const [unread] = findObservations(history, 'unread-assertions');
+    const otherwise = unread
+        ? {
+            valid: 'unknown',
+            reason: `the assertions of ${unread.node} could not be read: ${unread.reason}`,
+        }
+        : { valid: true };
+    if (failures.length === 0)
+        return otherwise;
+    const episodes = readEpisodes(history);
+    const notes = new Map();
+    const byMessage = new Map();
+    for (const failure of failures) {
+        const { message } = failure;
+        const excuse = episodes.findLast((episode) => isExcusedBy(episode, failure));
+        if (excuse === undefined)
+            byMessage.set(message, [...(byMessage.get(message) ?? []), failure]);
+        else if (!notes.has(message))
+            notes.set(message, `${describe(failure).slice(0, NOTE_LENGTH)}. The fault ${nameEpisode(excuse)} explains this`);
+    }
+    const [first, ...rest] = [...byMessage.values()].map(toAnomaly);
+    const found = { stats: { failures: failures.length }, notes: [...notes.values()] };
+    if (first !== undefined && isDuringProbe(history, first.time))
+        found.notes.push(PROBE_NOTE);
+    return first === undefined
+        ? { ...otherwise, ...found }
+        : { valid: false, anomalies: [first, ...rest], ...found };
+};
+/** The liveness probe follows the last recorded operation of the final phase. */
+const isDuringProbe = (history, at) => {
+    const { process, time } = history.columns;
+    const lastOperation = process.findLastIndex((one) => one !== NEMESIS);
+    const final = findObservations(history, 'phase').find(({ phase }) => phase === 'final');
+    const after = Math.max(final?.time ?? Infinity, time[lastOperation] ?? 0);
+    return at > after && findObservations(history, 'probe').some((probe) => at <= probe.time);
+};
+const isExcusedBy = ({ harm, targets, requestedAt }, failure) => {
+    const { node, time, message, details = '', isFromSdk } = failure;
+    // An injection that failed halfway records no targets, so assume that it may have hit any node.
+    const isHit = requestedAt <= time && (targets.length === 0 || targets.includes(node));
+    if (isFromSdk !== true || !isHit)
+        return false;
+    if (harm === 'damages-data')
+        return true;
+    return ((harm === 'may-end-targets' || harm === 'tears-data') && IO_ERROR.test(`${message} ${details}`));
+};
+/** Describes the first failure of an assertion and only counts the others, because they are often its consequences. */
+const toAnomaly = (failures) => {
+    const first = failures[0];
+    const others = failures.length - 1;
+    const more = others === 0 ? '' : ` (and ${pluralize(others, 'later failure')})`;
+    const { node, time } = first;
+    return { type: 'assertion', summary: describe(first) + more, ops: [], node, time };
+};
+const describe = ({ node, time, message, details, isFromSdk }) => {
+    // An SDK's records have no time, so schism knows only when it read them.
+    const when = `${isFromSdk ? 'by' : 'at'} ${formatTime(time)}`;
+    return `"${message}" failed on ${node} ${when}${details === undefined ? '' : `: ${details}`}`;
+};

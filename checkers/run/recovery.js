@@ -1,0 +1,140 @@
+import { INVOKE, NEMESIS } from '../core/history/history.ts';
+import { findObservations, nameEpisode, readEpisodes, } from '../shared/fault-events.ts';
+import { formatTime, pluralize } from '../shared/format.ts';
+import { isAnswered } from './availability.ts';
+import { findPhaseStart } from './phases.ts';
+import { MIN_FAILED_ATTEMPTS } from './progress.ts';
+import { findTearingFault, isForced, isHarmfulToData, makeBeyondToleranceVerdict, } from './tolerance.ts';
+/**
+ * The host counts as overloaded if schism's own timers were late for this share of the time, or the load per core was this
+ * high.
+ */
+const STARVED = { lateShare: 0.25, loadPerCore: 16 };
+export const recoveryChecker = (history) => {
+    const begunAt = findPhaseStart(history, 'recovery');
+    if (begunAt === undefined)
+        return { valid: 'unknown', code: 'incomplete-run', reason: 'the run ended before the recovery' };
+    const probe = findObservations(history, 'probe').find(hasCounts);
+    const [unready] = findObservations(history, 'unrecovered');
+    if (unready !== undefined)
+        return judgeUnready(history, unready, probe);
+    const last = findLastAnswer(history);
+    if (probe !== undefined)
+        return judgeProbe(history, probe, last);
+    return last !== undefined && history.columns.time[last] >= begunAt
+        ? { valid: true }
+        : notRecovered('nothing shows that the system answered after the last heal');
+};
+/** Whether the probe has its counts of attempts. A corrupt history may lack them, and such a probe is ignored. */
+const hasCounts = ({ nodes }) => nodes instanceof Object && Object.values(nodes).every((node) => Number.isInteger(node?.attempts));
+const notRecovered = (reason) => ({
+    valid: 'unknown',
+    code: 'not-recovered',
+    reason,
+});
+const judgeProbe = (history, probe, last) => {
+    const nodes = Object.entries(probe.nodes);
+    const attempts = nodes.reduce((sum, [, node]) => sum + node.attempts, 0);
+    // A fully scripted workload sends no probing operations, so rely on the readiness check, which has passed.
+    if (attempts === 0 && last !== undefined)
+        return { valid: true };
+    const error = probe.error === undefined ? '' : ` (${probe.error})`;
+    if (nodes.some(([, { answers }]) => answers > 0)) {
+        const gap = describeGap(probe);
+        return gap === undefined
+            ? { valid: true }
+            : notRecovered(`at the end of the run, ${gap}${error}`);
+    }
+    if (last === undefined)
+        return { valid: 'unknown', code: 'too-few-operations', reason: 'the system never answered' };
+    const failure = `the system answered no client for ${formatTime(probe.silentMs * 1e6)}${error}`;
+    const isCertain = probe.silentMs >= probe.timeoutMs && attempts >= MIN_FAILED_ATTEMPTS;
+    return isCertain
+        ? judgeFailure(history, failure, Object.keys(probe.nodes))
+        : notRecovered(failure);
+};
+/** Describes the operations or nodes that still fail in a partially recovered system. */
+const describeGap = ({ lacksWrite, silentNodes, failedKinds }) => {
+    if (lacksWrite)
+        return 'the system answered reads but no write';
+    if (Array.isArray(silentNodes))
+        return `${silentNodes.join(', ')} answered no client`;
+    return Array.isArray(failedKinds)
+        ? `the system answered no ${failedKinds.join(' and no ')}`
+        : undefined;
+};
+const judgeUnready = (history, { afterMs, reason }, probe) => {
+    const unready = `the system was not ready after ${formatTime(afterMs * 1e6)} (${reason})`;
+    const silent = Object.entries(probe?.nodes ?? {}).flatMap(([name, { attempts, answers }]) => attempts >= MIN_FAILED_ATTEMPTS && answers === 0 ? [name] : []);
+    const hasWaited = probe !== undefined && afterMs >= probe.timeoutMs;
+    if (hasWaited && silent.length > 0 && findLastAnswer(history) !== undefined)
+        return judgeFailure(history, `${silent.join(', ')} answered no client`, silent, unready);
+    const lastExit = findObservations(history, 'exit').at(-1);
+    const tearing = lastExit && findTearingFault(readEpisodes(history), lastExit);
+    if (tearing !== undefined)
+        return makeBeyondToleranceVerdict(tearing, unready);
+    return findExcuse(history, unready) ?? notRecovered(`${unready}${quoteLog(history, silent)}`);
+};
+/**
+ * Reports `no-progress` for a system that stopped answering, unless a fault or an overloaded host excuses it.
+ * @param silent the nodes that did not answer
+ */
+const judgeFailure = (history, failure, silent, detail) => {
+    const description = `${failure}${quoteLog(history, silent)}${detail === undefined ? '' : `; ${detail}`}`;
+    const excuse = findExcuse(history, description);
+    if (excuse !== undefined)
+        return excuse;
+    const faults = readEpisodes(history).length;
+    const when = faults === 0 ? 'without any fault' : `after ${pluralize(faults, 'healed fault')}`;
+    const last = findLastAnswer(history, silent) ?? findLastAnswer(history);
+    const anomaly = {
+        type: 'no-progress',
+        summary: `${when}, ${description}`,
+        ops: [last, ...findFailures(history, last, silent)].map((at) => history.columns.index[at]),
+        ...(silent.length === 1 ? { node: silent[0] } : {}),
+    };
+    return { valid: false, anomalies: [anomaly] };
+};
+/** Returns an unknown verdict if even a correct system might fail to recover in this run; otherwise undefined. */
+const findExcuse = (history, failure) => {
+    const episodes = readEpisodes(history);
+    const harmful = episodes.find((episode) => isHarmfulToData(episode) || isForced(episode));
+    if (harmful !== undefined)
+        return makeBeyondToleranceVerdict(harmful, failure);
+    const open = episodes.find(({ healedAt }) => healedAt === undefined);
+    if (open !== undefined)
+        return notRecovered(`the fault ${nameEpisode(open)} was not healed, and ${failure}`);
+    const [host] = findObservations(history, 'host');
+    if (host === undefined)
+        return undefined;
+    const { lateShare, loadPerCore } = host;
+    if (lateShare < STARVED.lateShare && loadPerCore < STARVED.loadPerCore)
+        return undefined;
+    const measured = `a load of ${loadPerCore} per core, timers late ${Math.round(100 * lateShare)} % of the time`;
+    const reason = `the host was starved (${measured}), and ${failure}`;
+    return { valid: 'unknown', code: 'starved-host', reason };
+};
+/** Quotes an error from the log of one of these nodes, or else of any node. Returns an empty string if no error was logged. */
+const quoteLog = (history, nodes) => {
+    const errors = findObservations(history, 'logged-error');
+    const error = errors.find(({ node }) => nodes.includes(node)) ?? errors[0];
+    return error === undefined ? '' : `; the log of ${error.node} says: ${error.logLine}`;
+};
+const isCallAt = (history, position, nodes) => history.columns.type[position] === INVOKE &&
+    history.columns.process[position] !== NEMESIS &&
+    (nodes === undefined || nodes.includes(history.nodeName(position)));
+/** The position of the last invocation that was answered. */
+const findLastAnswer = (history, nodes) => {
+    for (let position = history.length - 1; position >= 0; position--)
+        if (isCallAt(history, position, nodes) && isAnswered(history, position))
+            return position;
+    return undefined;
+};
+/** Returns the positions of the first and the last operation that these nodes left unanswered after their last answer. */
+const findFailures = (history, answer, nodes) => {
+    const failures = [];
+    for (let position = answer + 1; position < history.length; position++)
+        if (isCallAt(history, position, nodes))
+            failures[Math.min(failures.length, 1)] = position;
+    return failures;
+};

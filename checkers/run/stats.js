@@ -1,0 +1,104 @@
+import { FAIL, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts';
+import { readObservations } from '../shared/fault-events.ts';
+import { roundToThousandths, summarizeQuantiles } from '../shared/quantiles.ts';
+/** Reports statistics; the verdict is unknown if the run has too few successful operations. */
+export const createStatsChecker = ({ needs } = {}) => (history) => {
+    const counts = countOperations(history);
+    const reason = explainTooFew(counts, needs ?? [...counts.byF.keys()]) ??
+        explainNoSuccess(history) ??
+        (counts.okInMain === 0 ? 'no ok operation in the main phase' : undefined);
+    const numbers = { stats: makeStats(history, counts) };
+    return reason === undefined
+        ? { valid: true, ...numbers }
+        : { valid: 'unknown', code: 'too-few-operations', reason, ...numbers };
+};
+const countOperations = (history) => {
+    const { type, process, f, partner, time } = history.columns;
+    const { timed } = history;
+    const [from, to] = findMainPhase(history);
+    const counts = { byF: new Map(), ok: 0, okInMain: 0 };
+    for (let position = 0; position < history.length; position++) {
+        if (type[position] !== INVOKE || process[position] === NEMESIS)
+            continue;
+        const name = history.fs[f[position]];
+        let entry = counts.byF.get(name);
+        if (entry === undefined) {
+            entry = { ok: 0, fail: 0, info: 0, latenciesMs: [] };
+            counts.byF.set(name, entry);
+        }
+        const completion = partner[position];
+        const outcome = completion === NONE ? NONE : type[completion];
+        if (outcome === FAIL)
+            entry.fail++;
+        else if (outcome !== OK)
+            entry.info++;
+        else {
+            entry.ok++;
+            if (timed)
+                entry.latenciesMs.push((time[completion] - time[position]) / 1e6);
+            counts.ok++;
+            if (time[position] >= from && time[position] < to)
+                counts.okInMain++;
+        }
+    }
+    return counts;
+};
+/** Returns the start and end time (ns) of the main phase, the phase in which faults are injected. */
+const findMainPhase = (history) => {
+    let from = 0;
+    let to = Number.POSITIVE_INFINITY;
+    for (const observation of readObservations(history)) {
+        if (observation.kind !== 'phase')
+            continue;
+        if (observation.phase === 'main')
+            from = observation.time;
+        else if (observation.time < to)
+            to = observation.time;
+    }
+    return [from, to];
+};
+const explainTooFew = ({ byF }, needs) => {
+    const missing = needs.find((f) => (byF.get(f)?.ok ?? 0) === 0);
+    if (missing === undefined)
+        return undefined;
+    const entry = byF.get(missing);
+    const rest = entry === undefined ? 'none invoked' : `${entry.fail} fail, ${entry.info} info`;
+    return `0 ok operations of ${missing} (${rest}), at least 1 needed`;
+};
+/** Returns the reason for an unknown verdict if no client operation succeeded; otherwise undefined. */
+export const explainNoSuccess = ({ columns, length }) => {
+    const { type, process } = columns;
+    let invoked = 0;
+    for (let position = 0; position < length; position++) {
+        if (process[position] === NEMESIS)
+            continue;
+        if (type[position] === OK)
+            return undefined;
+        if (type[position] === INVOKE)
+            invoked++;
+    }
+    return invoked === 0
+        ? 'the history has no client operations'
+        : `none of its ${invoked} operations succeeded`;
+};
+const makeStats = (history, counts) => {
+    const numbers = {};
+    const all = [];
+    for (const [f, entry] of counts.byF) {
+        numbers[`ok.${f}`] = entry.ok;
+        numbers[`fail.${f}`] = entry.fail;
+        numbers[`info.${f}`] = entry.info;
+        Object.assign(numbers, summarizeQuantiles(`latencyMs.${f}`, entry.latenciesMs));
+        for (const latency of entry.latenciesMs)
+            all.push(latency);
+    }
+    const { time } = history.columns;
+    const seconds = history.length === 0 || !history.timed ? 0 : (time[history.length - 1] - time[0]) / 1e9;
+    if (seconds > 0)
+        numbers.okPerSecond = roundToThousandths(counts.ok / seconds);
+    return Object.assign(numbers, summarizeQuantiles('latencyMs', all));
+};
+export default {
+    summary: 'counts, latencies and rates; unknown if the run has too few operations to judge',
+    check: createStatsChecker(),
+};

@@ -1,0 +1,43 @@
+import { nameEpisode, readEpisodes, } from '../shared/fault-events.ts';
+export const isHarmfulToData = ({ harm }) => harm === 'damages-data' || harm === 'deletes-data';
+/** Finds the last fault before a node's exit that may have left partly written (torn) files on that node. */
+export const findTearingFault = (episodes, { node, time }) => episodes.findLast(({ harm, targets, requestedAt }) => harm === 'tears-data' && targets.includes(node) && requestedAt <= time);
+/** Whether the episode was planned with `"force": true`, which lets a fault exceed what the system claims to survive. */
+export const isForced = ({ planned }) => Object(planned).force === true;
+/**
+ * Returns the unknown verdict for a failure after a fault that the system does not claim to survive.
+ * @param failure what went wrong, as a sentence
+ */
+export const makeBeyondToleranceVerdict = (episode, failure) => ({
+    valid: 'unknown',
+    code: 'faults-beyond-tolerance',
+    reason: `the system does not claim to survive the fault ${nameEpisode(episode)}; after it, ${failure}`,
+});
+/**
+ * Wraps a checker to drop anomalies that follow a forced deletion of data, because no system can keep a write once all its
+ * copies are deleted. If no anomaly remains, the verdict is unknown. Corrupted data is no excuse, because a checksum would
+ * detect it.
+ */
+export const excuseForcedDataLoss = (check) => Object.assign((history, limits) => {
+    const verdict = check(history, limits);
+    if (verdict.valid !== false)
+        return verdict;
+    const loss = readEpisodes(history).find((one) => one.harm === 'deletes-data' && isForced(one));
+    if (loss === undefined)
+        return verdict;
+    const [first, ...rest] = verdict.anomalies.filter((one) => isCompletedBefore(one, loss.requestedAt, history));
+    if (first !== undefined)
+        return { ...verdict, anomalies: [first, ...rest] };
+    const { type, summary } = verdict.anomalies[0];
+    return makeBeyondToleranceVerdict(loss, `the history shows ${type}: ${summary}`);
+}, check);
+/** Whether all operations in an anomaly's proof completed before the time `limit` (ns). O(events). */
+export const isCompletedBefore = ({ ops, time }, limit, history) => {
+    if (ops.length === 0)
+        return time !== undefined && time < limit;
+    const proof = new Set(ops);
+    for (const { invoke, completion } of history.operations())
+        if (proof.has(invoke.index) && (completion === undefined || completion.time >= limit))
+            return false;
+    return true;
+};

@@ -1,0 +1,58 @@
+import { NotInModel } from '../core/model.ts';
+import { checkEachKey } from './check-each-key.ts';
+import { abbreviateList } from './format.ts';
+import { Meter, runWithinLimits } from './limits.ts';
+import { hasKeys } from './split-by-key.ts';
+/** Like `defineChecker`, but checks each key separately if the operations have keys. */
+export const definePerKeyChecker = (name, check) => {
+    const unkeyed = defineChecker(name, check);
+    return (history, limits) => hasKeys(history)
+        ? runWithinLimits(name, () => checkEachKey(history, limits, unkeyed))
+        : unkeyed(history, limits);
+};
+/**
+ * Wraps `check` as a checker that returns `unknown` if it exceeds its limits or meets an unsupported operation
+ * (`NotInModel`).
+ */
+export const defineChecker = (name, check) => (history, limits) => runWithinLimits(name, () => {
+    const meter = new Meter(limits);
+    meter.poll();
+    return check(history, meter);
+});
+/** The reason for an unknown verdict if the named nodes or keys have no final read. */
+export const explainMissingFinalReads = (names) => names.length === 0
+    ? undefined
+    : { code: 'no-final-reads', reason: `not read in the end: ${abbreviateList(names)}` };
+/**
+ * Builds a verdict. It is invalid if there is an anomaly, unknown if there is a reason or `vacuous` is set, and otherwise
+ * valid.
+ * @param vacuous set if the history could not have shown a violation; says why
+ */
+export const makeVerdict = (anomalies, reasons, stats, vacuous) => {
+    const [first, ...rest] = anomalies.filter((anomaly) => anomaly !== undefined);
+    if (first !== undefined)
+        return { valid: false, anomalies: [first, ...rest], stats };
+    if (vacuous !== undefined)
+        return { valid: 'unknown', reason: vacuous, code: 'vacuous', stats };
+    const given = reasons.filter((one) => one !== undefined);
+    const reason = given.map((one) => (typeof one === 'string' ? one : one.reason)).join('; ');
+    if (reason === '')
+        return { valid: true, stats };
+    const coded = given.find((one) => typeof one !== 'string');
+    return { valid: 'unknown', ...coded, reason, stats };
+};
+/** Returns the list that an operation completed with. @throws NotInModel if the value is not a list */
+export const readList = ({ columns, fs }, completion) => {
+    const { value, partner, index, f } = columns;
+    const list = value.at(completion);
+    if (Array.isArray(list))
+        return list;
+    const start = partner[completion];
+    throw new NotInModel(`the ${fs[f[start]]} ${index[start]} completed without a list of elements`);
+};
+/** The error for an operation whose `f` the checker does not know. */
+export const unexpectedOperationError = (history, position, expected) => {
+    const { index, f } = history.columns;
+    const name = JSON.stringify(history.fs[f[position]]);
+    return new NotInModel(`operation ${index[position]}: f ${name}: expected ${expected}`);
+};

@@ -1,0 +1,29 @@
+/** Formats counts, lists and elements for summaries and anomalies. */
+import { isComposite, show } from '../core/model.ts';
+/** Formats a count with its noun: `3 elements`, `1 element`. */
+export const pluralize = (number, noun) => `${number} ${noun}${number === 1 ? '' : 's'}`;
+/** A time or a duration in ns, as `1.250 s`. */
+export const formatTime = (ns) => `${(ns / 1e9).toFixed(3)} s`;
+/** Joins names; a long list is shortened to its first five and last two. */
+export const abbreviateList = (names) => names.length <= 8
+    ? names.join(', ')
+    : `${names.slice(0, 5).join(', ')}, … ${names.slice(-2).join(', ')}`;
+/**
+ * Converts the first thousand values for `Anomaly.elements`. Numbers and strings stay as they are, and other values become
+ * text.
+ */
+export const toElements = (values) => values
+    .slice(0, 1000)
+    .map((value) => typeof value === 'number' || (typeof value === 'string' && !isComposite(value))
+    ? value
+    : show(value));
+/**
+ * Builds an anomaly whose proof is the operations invoked at these positions.
+ * @param elements the affected elements, if the anomaly is about elements
+ */
+export const makeAnomaly = ({ columns: { index } }, type, summary, positions, elements) => ({
+    type,
+    summary,
+    ops: [...new Set(positions)].map((position) => index[position]).sort((a, b) => a - b),
+    ...(elements === undefined ? {} : { elements: toElements(elements) }),
+});

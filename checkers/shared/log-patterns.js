@@ -1,0 +1,113 @@
+import { ExceptionReader } from './exceptions.ts';
+import { pluralize } from './format.ts';
+const UNCAUGHT = 'uncaught-exception';
+/** The first matching pattern wins, so the more specific ones come first. */
+const patterns = [
+    { name: 'data-race', pattern: /WARNING: (DATA RACE|ThreadSanitizer: data race)/ },
+    {
+        name: 'sanitizer',
+        pattern: /(Address|Leak|Memory|Thread|UndefinedBehavior)Sanitizer: |runtime error: .*(overflow|out of bounds|null pointer)/,
+    },
+    {
+        name: 'deadlock',
+        pattern: /all goroutines are asleep - deadlock!|POTENTIAL DEADLOCK|Found one Java-level deadlock/,
+    },
+    {
+        name: 'out-of-memory',
+        pattern: /java\.lang\.OutOfMemoryError|fatal error: (runtime: )?out of memory|std::bad_alloc|Out of memory: Kill(ed)? process|memory allocation of \d+ bytes failed/,
+    },
+    {
+        name: 'corruption',
+        pattern: /checksum mismatch|crc mismatch|data (inconsistency|corruption) detected|found data inconsistency|database (disk image|file) is (malformed|corrupt)|invalid page in block/i,
+    },
+    {
+        name: 'assertion',
+        pattern: /Assertion [`'"(].*failed|assertion failed|ASSERTION FAILED|java\.lang\.AssertionError|TRAP: (FailedAssertion|failed Assert)|Invariant failure/i,
+    },
+    {
+        name: 'panic',
+        pattern: /^panic: |"level":"(panic|fatal|dpanic)"|thread '.*' panicked at|^fatal error: |kernel panic|\bPANIC: /,
+    },
+    {
+        name: 'segmentation-fault',
+        pattern: /SIGSEGV|segmentation (fault|violation)|SIGBUS|SIGABRT|REDIS BUG REPORT START|crashed by signal/i,
+    },
+    { name: UNCAUGHT, pattern: /^Exception in thread ".*" \S/ },
+];
+/** The patterns that do not imply a crash: a program may keep running after it logs them. */
+const SURVIVABLE = ['data-race', 'corruption'];
+const MAX_QUOTE_LENGTH = 200;
+const quote = (text) => text.length <= MAX_QUOTE_LENGTH ? text.trim() : `${text.slice(0, MAX_QUOTE_LENGTH - 1).trim()}…`;
+const matchPattern = (text) => patterns.find(({ pattern }) => pattern.test(text))?.name;
+/**
+ * Returns one note for each pattern that matches, quoting the first matching line. Returns no notes if the limits are
+ * exceeded. O(lines × patterns).
+ */
+export const findLogPatterns = (lines, limits) => {
+    const found = new Map();
+    const readers = new Map();
+    let read = 0;
+    for (const line of lines) {
+        if (++read % 4096 === 0 && limits.exceeded(0) !== undefined)
+            return [];
+        if (!readers.has(line.file))
+            readers.set(line.file, new ExceptionReader());
+        const exception = readers.get(line.file).read(line.text);
+        const name = exception?.isUncaught ? UNCAUGHT : matchPattern(line.text);
+        if (name === undefined)
+            continue;
+        const known = found.get(name);
+        const text = exception?.text ?? line.text;
+        if (known === undefined)
+            found.set(name, { first: { ...line, text }, count: 1 });
+        else
+            known.count++;
+    }
+    return [...found].map(([name, { first, count }]) => {
+        const { node, file, number, text } = first;
+        return `${name}: ${pluralize(count, 'line')} in the logs; first ${node}, ${file}:${number}: ${quote(text)}`;
+    });
+};
+/** Matches the exceptions that a healthy Python server logs when a client times out and disconnects. */
+const CLIENT_DISCONNECT = /^(BrokenPipeError|ConnectionResetError|ConnectionAbortedError)\b/;
+/**
+ * A Python traceback counts as fatal if at most this many lines follow it before the process exits. Python does not mark
+ * uncaught exceptions in the main thread.
+ */
+const MAX_TRAILING_LINES = 3;
+/**
+ * Returns the first fatal error in the output of one process or, if there is none, the last non-fatal error. The first is
+ * preferred because later errors are usually its consequences. O(lines × patterns).
+ * @param hasEnded whether the process has ended; if so, its last line is the fallback
+ */
+export const findLoggedError = (output, hasEnded) => {
+    const lines = output.map((line) => line.trimEnd()).filter((line) => line !== '');
+    const reader = new ExceptionReader();
+    const fatal = [];
+    let other;
+    for (const [at, line] of lines.entries()) {
+        const exception = reader.read(line);
+        const isLast = hasEnded && at >= lines.length - 1 - MAX_TRAILING_LINES;
+        if (exception !== undefined) {
+            if (exception.isUncaught || isLast)
+                fatal.push(exception.text);
+            else if (!CLIENT_DISCONNECT.test(exception.text))
+                other = exception.text;
+            continue;
+        }
+        const name = matchPattern(line);
+        if (name === undefined)
+            continue;
+        if (SURVIVABLE.includes(name))
+            other = line;
+        // Redis prints a banner first and Rust a source location; the message is on the next line.
+        else
+            fatal.push(/ASSERTION FAILED|BUG REPORT START|panicked at .*:$/.test(line)
+                ? joinNext(lines, at)
+                : line);
+    }
+    const cause = fatal.find((text) => !CLIENT_DISCONNECT.test(text)) ?? (hasEnded ? fatal[0] : undefined);
+    const text = cause ?? (hasEnded ? lines.at(-1) : other);
+    return text === undefined ? undefined : { logLine: quote(text), isFatal: cause !== undefined };
+};
+const joinNext = (lines, at) => lines.slice(at, at + 2).join(' ');

@@ -1,0 +1,46 @@
+/** Reads the updates and reads of sets from a history, with elements numbered by key and value. */
+import { INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts';
+import { requireAcknowledgements } from '../core/results.ts';
+import { readList, unexpectedOperationError } from './define-checker.ts';
+import { VersionTable } from './registers/versions.ts';
+/**
+ * Extracts the updates and reads of a set history. O(operations + total length of the reads).
+ * @param kinds the allowed update operations, such as `add`, `remove`
+ * @throws NotInModel
+ */
+export const readSetHistory = (history, kinds, meter) => {
+    const { type, process, f, key, partner, value } = history.columns;
+    // An add that returns false found the element already present, so it counts as acknowledged.
+    requireAcknowledgements(history, kinds, (name, result) => name === 'add' && result === false);
+    const keys = history.keys.length;
+    const elements = new VersionTable(keys + 1, null, history.length, history.columns.value.span);
+    const updates = [];
+    const reads = [];
+    for (let position = 0; position < history.length; position++) {
+        meter.step();
+        if (process[position] === NEMESIS)
+            continue;
+        const name = history.fs[f[position]];
+        const isUpdate = kinds.includes(name);
+        if (!isUpdate && name !== 'read')
+            throw unexpectedOperationError(history, position, `${kinds.join(', ')} or read`);
+        if (type[position] !== (isUpdate ? INVOKE : OK))
+            continue;
+        const start = isUpdate ? position : partner[position];
+        const own = key[start] === NONE ? keys : key[start];
+        if (isUpdate) {
+            updates.push({ element: elements.of(own, value.at(start)), start });
+            continue;
+        }
+        const list = readList(history, position);
+        const held = new Int32Array(list.length);
+        for (let at = 0; at < list.length; at++) {
+            meter.step();
+            held[at] = elements.of(own, list[at]);
+        }
+        meter.bytes += held.byteLength;
+        reads.push({ start, end: position, key: own, elements: held });
+    }
+    meter.bytes += elements.bytes;
+    return { elements, updates, reads };
+};

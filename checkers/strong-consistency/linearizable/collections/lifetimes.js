@@ -1,0 +1,126 @@
+/**
+ * Pairs each element's insertion with its removal, for a queue, stack or priority queue in which no element is inserted
+ * twice. The result is stored in columns indexed by element.
+ *
+ * Times are ranks: the part's invocations and completions, numbered in order. Gap g lies between ranks g and g+1, and an
+ * operation takes effect in a gap between its invocation and its completion. An insertion of unknown outcome counts only if
+ * its element was removed.
+ */
+import { internKey } from '../../../core/maps.ts';
+import { NEVER } from '../../../shared/part.ts';
+/** Marks an element that no operation removed, in `ElementLifetimes.remove`. */
+export const NO_OPERATION = -1;
+/** Pairs each element's insertion with its removal. Returns undefined if an element was inserted twice. O(n). */
+export const computeLifetimes = (part) => {
+    const pairs = pairOperations(part);
+    if (pairs === undefined)
+        return undefined;
+    const { insertOf, removeOf, twice } = pairs;
+    if (twice !== undefined)
+        return { impossible: twice };
+    for (let name = 0; name < insertOf.length; name++) {
+        const insert = insertOf[name];
+        const remove = removeOf[name];
+        const early = insert === NO_OPERATION || part.start[insert] > part.end[remove];
+        if (remove !== NO_OPERATION && early)
+            return { impossible: [remove] };
+    }
+    return fillColumns(part, pairs);
+};
+const pairOperations = (part) => {
+    const names = new Map();
+    const insertOf = [];
+    const removeOf = [];
+    const elementOf = new Int32Array(part.ops.length).fill(NO_OPERATION);
+    let second = NO_OPERATION;
+    for (let number = 0; number < elementOf.length; number++) {
+        const op = part.ops[number];
+        if (!('value' in op))
+            continue;
+        const name = internKey(names, op.value);
+        if (name === insertOf.length) {
+            insertOf.push(NO_OPERATION);
+            removeOf.push(NO_OPERATION);
+        }
+        elementOf[number] = name;
+        if (op.f === 'insert') {
+            if (insertOf[name] !== NO_OPERATION)
+                return undefined;
+            insertOf[name] = number;
+        }
+        else if (removeOf[name] === NO_OPERATION)
+            removeOf[name] = number;
+        else if (second === NO_OPERATION)
+            second = number;
+    }
+    const name = second === NO_OPERATION ? NO_OPERATION : elementOf[second];
+    const all = [insertOf[name], removeOf[name], second].filter((op) => op !== undefined && op >= 0);
+    const twice = name === NO_OPERATION ? undefined : all.sort((a, b) => a - b);
+    return { insertOf, removeOf, elementOf, twice };
+};
+const fillColumns = (part, { removeOf, elementOf }) => {
+    const { from, to, span } = rankEvents(part);
+    const element = [];
+    const empties = [];
+    const takes = [];
+    const column = () => new Int32Array(removeOf.length);
+    const all = {
+        insert: column(),
+        remove: column(),
+        insertFrom: column(),
+        insertTo: column(),
+        removeFrom: column(),
+        removeTo: column(),
+    };
+    for (let number = 0; number < elementOf.length; number++) {
+        const op = part.ops[number];
+        if (op.f === 'empty')
+            empties.push(number);
+        if (op.f === 'take')
+            takes.push(from[number]);
+        if (op.f !== 'insert')
+            continue;
+        const remove = removeOf[elementOf[number]];
+        if (to[number] === NEVER && remove === NO_OPERATION)
+            continue;
+        const i = element.length;
+        element.push(op.value);
+        all.insert[i] = number;
+        all.remove[i] = remove;
+        all.insertFrom[i] = from[number];
+        all.insertTo[i] = to[number];
+        all.removeFrom[i] = remove === NO_OPERATION ? span : from[remove];
+        all.removeTo[i] = remove === NO_OPERATION ? NEVER : to[remove];
+    }
+    return {
+        size: element.length,
+        span,
+        element,
+        ...all,
+        empties: Int32Array.from(empties),
+        emptyFrom: Int32Array.from(empties, (number) => from[number]),
+        emptyTo: Int32Array.from(empties, (number) => to[number]),
+        takes: Int32Array.from(takes),
+    };
+};
+/** Ranks all events by merging the invocations and the completions, which are both already sorted. */
+export const rankEvents = ({ start, end, returns }) => {
+    const from = new Int32Array(start.length);
+    const to = new Int32Array(start.length).fill(NEVER);
+    let span = 0;
+    let invoked = 0;
+    for (const number of returns) {
+        for (; invoked < start.length && start[invoked] < end[number]; invoked++)
+            from[invoked] = span++;
+        to[number] = span++;
+    }
+    for (; invoked < start.length; invoked++)
+        from[invoked] = span++;
+    return { from, to, span };
+};
+/**
+ * Returns the rank from which element `i` is certainly in the collection: the first completion of its insertion or removal.
+ */
+export const getPresenceStart = ({ insertTo, removeTo }, i) => Math.min(insertTo[i], removeTo[i]);
+/** Returns the rank until which element `i` is certainly in the collection: the last invocation of its insertion or removal. */
+export const getPresenceEnd = ({ insertFrom, removeFrom }, i) => Math.max(insertFrom[i], removeFrom[i]);

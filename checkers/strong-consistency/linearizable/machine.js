@@ -1,0 +1,81 @@
+/**
+ * Wraps a model as a state machine over small integers. States and operation classes are interned. Transitions are kept in a
+ * fixed-size direct-mapped cache, so a collision only costs another call to the model.
+ */
+import { internKey } from '../../core/maps.ts';
+/** `step` returns this if the model does not allow the operation in the state. */
+export const IMPOSSIBLE = -1;
+/** `stepToward` returns this if the state after the operation cannot lead to the next read. */
+export const CANNOT_REACH_READ = -2;
+const MAX_CACHE_LINES = 2 ** 18;
+export class InternedModel {
+    model;
+    ops;
+    initial = 0;
+    bytes;
+    states = [];
+    ids = new Map();
+    /** Each cache line is [state + 1, class, next state]. */
+    cache;
+    mask;
+    /** @param ops one operation of each class */
+    constructor(model, ops) {
+        this.model = model;
+        this.ops = ops;
+        let lines = 64;
+        while (lines < ops.length * 8 && lines < MAX_CACHE_LINES)
+            lines *= 2;
+        this.cache = new Int32Array(lines * 3);
+        this.mask = lines - 1;
+        this.bytes = this.cache.byteLength;
+        this.intern(model.init);
+    }
+    /** Applies an operation of class `cls` to a state. Returns the next state, or IMPOSSIBLE. */
+    step(state, cls) {
+        const line = this.line(state, cls);
+        const { cache } = this;
+        if (cache[line] === state + 1 && cache[line + 1] === cls)
+            return cache[line + 2];
+        return this.cacheTransition(state, cls, line, this.model.step(this.states[state], this.ops[cls]));
+    }
+    /**
+     * Like `step`, but returns CANNOT_REACH_READ if appends cannot turn the new state into the result of the read in class
+     * `read`. Most states fail this test, so it saves the cost of interning them.
+     */
+    stepToward(state, cls, read) {
+        const line = this.line(state, cls);
+        const { cache, ops, model } = this;
+        if (cache[line] === state + 1 && cache[line + 1] === cls)
+            return cache[line + 2];
+        const after = model.step(this.states[state], ops[cls]);
+        if (after !== undefined && model.growing?.leadsTo(after, ops[read]) === false)
+            return CANNOT_REACH_READ;
+        return this.cacheTransition(state, cls, line, after);
+    }
+    line(state, cls) {
+        return ((Math.imul(state, this.ops.length) + cls) & this.mask) * 3;
+    }
+    cacheTransition(state, cls, line, after) {
+        const { cache } = this;
+        const next = after === undefined ? IMPOSSIBLE : this.intern(after);
+        cache[line] = state + 1;
+        cache[line + 1] = cls;
+        cache[line + 2] = next;
+        return next;
+    }
+    leadsTo(state, cls) {
+        return this.model.growing?.leadsTo(this.states[state], this.ops[cls]) ?? true;
+    }
+    key(state) {
+        return this.model.stateKey(this.states[state]);
+    }
+    intern(state) {
+        const key = this.model.stateKey(state);
+        const id = internKey(this.ids, key);
+        if (id < this.states.length)
+            return id;
+        this.states.push(state);
+        this.bytes += 64 + (typeof key === 'string' ? key.length : 0);
+        return id;
+    }
+}

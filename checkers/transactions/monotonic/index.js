@@ -1,0 +1,152 @@
+import { appendTo } from '../../core/maps.ts';
+import { NotInModel, primitive } from '../../core/model.ts';
+import { findShortCycles } from '../../shared/cycles.ts';
+import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts';
+import { buildDigraph, EdgeList } from '../../shared/graph.ts';
+import { PASS } from '../../shared/relations.ts';
+import { listReadWriteSets } from '../isolation/accesses.ts';
+import { buildTransactionColumns, NULL_CODE, SCALAR, valueFor, } from '../isolation/columns.ts';
+import { formatKey, formatRead, operation, toInvocationIndexes } from '../isolation/describe.ts';
+import { asTransactions, isPlainOperation, unexpectedPlainOperation } from '../isolation/plain.ts';
+import { checkRows, hasRows } from './rows.ts';
+const MAX_REPORTED = 10;
+/** The value of a counter that does not exist yet. */
+const MISSING = -1;
+/** Converts counter reads, and the results of increments, to read-only transactions. */
+const convertCounterReads = (history) => asTransactions(history, (operation) => {
+    const { f, value: argument } = operation.invoke;
+    if (f !== 'read' && f !== 'inc' && f !== 'read-at')
+        throw unexpectedPlainOperation(operation, '"read" or "inc"');
+    // Ignore `read-at` operations. They read at a chosen timestamp, so they may return older values.
+    if (operation.outcome !== 'ok' || f === 'read-at')
+        return [];
+    const found = operation.completion.value;
+    const numbers = isTimestampedNumber(found) ? { value: found[1] } : found;
+    if (typeof numbers === 'object' && numbers !== null && !Array.isArray(numbers))
+        if (Object.values(numbers).every((one) => one === null || typeof one === 'number'))
+            return Object.entries(numbers).map(([key, one]) => ['r', key, one ?? MISSING]);
+    // An increment that only echoes its argument has not read the counter.
+    if (f === 'inc' && primitive(found) === primitive(argument))
+        return [];
+    throw new NotInModel(`operation ${operation.invoke.index}: value ${JSON.stringify(found)}: expected numbers by key, or ` +
+        '[timestamp, number]; lists are read in transactions, [["r", key, list]]');
+});
+/** Whether the value is [timestamp, number]. The timestamp must be a string, because two numbers could be a list. */
+const isTimestampedNumber = (value) => Array.isArray(value) && value.length === 2 && typeof value[0] === 'string';
+const checkGrowth = (transactions, meter) => {
+    const byKey = groupReadsByKey(transactions, meter);
+    const backwards = [...byKey.values()].flatMap((all) => findBackwardsReads(transactions, all));
+    if (backwards.length === 0)
+        meter.poll();
+    const { cycles, total } = findShortCycles(buildGrowthGraph(transactions, byKey), MAX_REPORTED);
+    const stats = {
+        transactions: transactions.size,
+        'non-monotonic-read': backwards.length,
+        'cyclic-reads': total,
+    };
+    const anomalies = [
+        ...backwards.slice(0, MAX_REPORTED).map((pair) => describeBackwardsRead(transactions, pair)),
+        ...cycles.map((cycle) => describeCycle(transactions, byKey, cycle)),
+    ];
+    const compared = [...byKey.values()].some((all) => all.length > 1);
+    return makeVerdict(anomalies, [], stats, compared ? undefined : 'nothing was read twice');
+};
+const groupReadsByKey = (transactions, meter) => {
+    const byKey = new Map();
+    for (const { one, reads } of listReadWriteSets(transactions)) {
+        meter.step();
+        for (const [key, at] of reads) {
+            appendTo(byKey, key, { one, at, length: sizeOf(transactions, at) });
+        }
+    }
+    return byKey;
+};
+/** The length of a list (0 for nil), or the value of a counter. */
+const sizeOf = (transactions, at) => {
+    const { length, value } = transactions;
+    if (length[at] !== SCALAR)
+        return length[at];
+    return value[at] === NULL_CODE ? 0 : Number(valueFor(transactions, value[at]));
+};
+/** Finds each read that returned a shorter list than an earlier read by the same process, and returns both reads. */
+const findBackwardsReads = ({ process }, all) => {
+    const longest = new Map();
+    return all.flatMap((reading) => {
+        const readerProcess = process[reading.one];
+        const before = longest.get(readerProcess);
+        if (before === undefined || reading.length >= before.length)
+            longest.set(readerProcess, reading);
+        return before !== undefined && reading.length < before.length
+            ? [[before, reading]]
+            : [];
+    });
+};
+/**
+ * Builds a graph in which each reader precedes the readers of longer lists. The edges go through one helper node per length,
+ * so the graph has linear size.
+ */
+const buildGrowthGraph = (transactions, byKey) => {
+    const edges = new EdgeList(transactions.size);
+    for (const all of byKey.values()) {
+        const sorted = all.toSorted((a, b) => a.length - b.length);
+        let helper = edges.node();
+        for (const [index, { one, length }] of sorted.entries()) {
+            const before = sorted[index - 1];
+            if (before !== undefined && before.length < length) {
+                const next = edges.node();
+                edges.add(helper, next, PASS);
+                for (let at = index - 1; at >= 0 && sorted[at].length === before.length; at--)
+                    edges.add(sorted[at].one, next, PASS);
+                helper = next;
+            }
+            edges.add(helper, one, PASS);
+        }
+    }
+    return buildDigraph(edges);
+};
+const describeBackwardsRead = (transactions, [longer, shorter]) => ({
+    type: 'non-monotonic-read',
+    summary: `process ${transactions.process[longer.one]} read ${formatListRead(transactions, longer)} (${operation(transactions, longer.one)}), ` +
+        `and ${formatListRead(transactions, shorter)} later (${operation(transactions, shorter.one)})`,
+    ops: toInvocationIndexes(transactions, [longer.one, shorter.one]),
+});
+const formatListRead = (transactions, { at }) => {
+    const found = transactions.value[at] === NULL_CODE ? '[]' : formatRead(transactions, at);
+    return `${formatKey(transactions, transactions.key[at])} = ${found}`;
+};
+const describeCycle = (transactions, byKey, cycle) => {
+    const readers = cycle.filter((node) => node < transactions.size);
+    const edges = readers.map((from, index) => {
+        const to = readers[(index + 1) % readers.length];
+        const [first, second] = [from, to].map((one) => toInvocationIndexes(transactions, [one])[0]);
+        const why = explainGrowthEdge(transactions, byKey, from, to);
+        return { from: first, to: second, relation: 'monotonic', why };
+    });
+    return {
+        type: 'cyclic-reads',
+        summary: `no order of the reads lets all lists grow: ${edges.map(({ why }) => why).join('; ')}`,
+        ops: toInvocationIndexes(transactions, readers),
+        edges,
+    };
+};
+const explainGrowthEdge = (transactions, byKey, from, to) => {
+    for (const all of byKey.values()) {
+        const [first, second] = [from, to].map((one) => all.find((reading) => reading.one === one));
+        if (first === undefined || second === undefined || first.length >= second.length)
+            continue;
+        return (`${operation(transactions, from)} read ${formatListRead(transactions, first)}, ` +
+            `${operation(transactions, to)} ${formatListRead(transactions, second)}`);
+    }
+    throw new Error(`no list is shorter for ${from} than for ${to}`);
+};
+export const monotonicChecker = definePerKeyChecker('monotonic', (history, meter) => {
+    if (!isPlainOperation(history))
+        return checkGrowth(buildTransactionColumns(history, 'list-append'), meter);
+    return hasRows(history)
+        ? checkRows(history, meter)
+        : checkGrowth(buildTransactionColumns(convertCounterReads(history), 'rw-register'), meter);
+});
+export default {
+    summary: 'lists only grow, and all reads agree on the order',
+    check: monotonicChecker,
+};

@@ -1,0 +1,155 @@
+/**
+ * Eventual consistency for sets, with one cell per element. An element may end up absent if no add of it was acknowledged,
+ * or if a remove could have come after every acknowledged add. It may end up present if an add could have come after every
+ * acknowledged remove.
+ *
+ * A remove must cancel every add that finished before it began. If a remove cancels only the adds that its replica had
+ * observed, use `strong-eventual` with `or-set` instead.
+ */
+import { FAIL, NONE, OK } from '../../core/history/history.ts';
+import { show } from '../../core/model.ts';
+import { toElements } from '../../shared/format.ts';
+import { NEVER } from '../../shared/part.ts';
+import { readSetHistory } from '../../shared/set-history.ts';
+import { CellHistory, UNSETTLED } from './cells.ts';
+/** Numbers the two states of an element: 2n for absent and 2n + 1 for present. */
+const absent = (cell) => cell * 2;
+const present = (cell) => cell * 2 + 1;
+const isPresent = (state) => state % 2 === 1;
+export class SetCells extends CellHistory {
+    reads;
+    elements;
+    held;
+    cellsByKey;
+    /** Elements with at least one failed add. */
+    failed = new Set();
+    /** For each selected replica and each element: how many of the replica's last reads contain the element. */
+    counts = [];
+    replicas = [];
+    /** The size of the set that the selected replicas agree on. */
+    agreed = 0;
+    meter;
+    constructor(history, quiescentFrom, order, meter) {
+        const { elements, updates, reads } = readSetHistory(history, ['add', 'remove'], meter);
+        const { size } = elements;
+        const cells = Array.from({ length: size }, (_, cell) => cell);
+        super(history, order, size, size * 2, cells.map(absent));
+        this.meter = meter;
+        this.elements = elements;
+        this.reads = reads;
+        this.held = reads.map((read) => read.elements);
+        meter.bytes += size * 60;
+        for (const { element, start } of updates)
+            this.readUpdate(element, start);
+        this.noteReads(quiescentFrom);
+        this.cellsByKey = Array.from({ length: this.keys }, () => []);
+        for (const cell of cells)
+            this.cellsByKey[elements.key(cell)].push(cell);
+    }
+    cellsOf(key) {
+        return this.cellsByKey[key];
+    }
+    visit(key, replicas) {
+        this.replicas = replicas;
+        while (this.counts.length < replicas.length) {
+            this.counts.push(new Int32Array(this.elements.size));
+            this.meter.hold(this.elements.size * 4);
+        }
+        const cells = this.cellsOf(key);
+        replicas.forEach(({ last }, at) => {
+            const count = this.counts[at];
+            for (const cell of cells)
+                count[cell] = 0;
+            for (const read of last)
+                for (const cell of this.held[read]) {
+                    this.meter.step();
+                    count[cell]++;
+                }
+        });
+        this.agreed = 0;
+        for (const cell of cells)
+            if (this.state(cell, 0) === present(cell))
+                this.agreed++;
+    }
+    state(cell, replica) {
+        const holding = this.counts[replica][cell];
+        if (holding === 0)
+            return absent(cell);
+        return holding === this.replicas[replica].last.length ? present(cell) : UNSETTLED;
+    }
+    mayRecur(cell) {
+        return this.updates[absent(cell)] > 0;
+    }
+    differs(_, read) {
+        const held = this.held[read];
+        if (held.length !== this.agreed)
+            return true;
+        return held.some((cell) => this.state(cell, 0) !== present(cell));
+    }
+    name(cell) {
+        const key = this.history.keys[this.elements.key(cell)];
+        return `element ${show(this.elements.value(cell))}${key === undefined ? '' : ` of ${key}`}`;
+    }
+    label(cell) {
+        return toElements([this.elements.value(cell)])[0];
+    }
+    describeState(cell, state) {
+        return `${isPresent(state) ? 'holds' : 'lacks'} ${this.name(cell)}`;
+    }
+    contradiction(cell, state) {
+        if (isPresent(state) && this.first[state] === NONE)
+            return undefined;
+        const { process, partner } = this.history.columns;
+        const start = this.acked[cell];
+        const [undo, redo] = isPresent(state) ? ['remove', 'add'] : ['add', 'remove'];
+        const follows = this.first[state] === NONE ? '' : `, after every ${redo} of it was over`;
+        const why = `process ${process[start]}'s ${undo}, begun at ${this.history.moment(start)}` +
+            `${follows}, was acknowledged at ${this.history.moment(partner[start])}`;
+        return isPresent(state)
+            ? { type: 'resurrected', updates: [this.first[state], start], why }
+            : { type: 'lost', updates: [start], why };
+    }
+    readUpdate(cell, start) {
+        this.meter.step();
+        const { type, partner, f } = this.history.columns;
+        const completion = partner[start];
+        const outcome = completion === NONE ? NONE : type[completion];
+        const isAdd = this.history.fs[f[start]] === 'add';
+        if (outcome === FAIL) {
+            this.attempted++;
+            if (isAdd)
+                this.failed.add(cell);
+            return;
+        }
+        const state = isAdd ? present(cell) : absent(cell);
+        const end = outcome === OK ? completion : NEVER;
+        this.noteUpdate(this.elements.key(cell), cell, state, start, end);
+    }
+    /** Records phantom and duplicate elements in the reads, and removes the duplicates from `held`. */
+    noteReads(quiescentFrom) {
+        const seenBy = new Int32Array(this.elements.size).fill(NONE);
+        this.held.forEach((cells, read) => {
+            const { end } = this.reads[read];
+            let kept = 0;
+            for (const cell of cells) {
+                this.meter.step();
+                if (seenBy[cell] === read) {
+                    this.duplicates.push({ cell, read });
+                    continue;
+                }
+                seenBy[cell] = read;
+                cells[kept++] = cell;
+                const state = present(cell);
+                if (end <= quiescentFrom)
+                    this.early[state] = 1;
+                const first = this.first[state];
+                if (first !== NONE && first <= end)
+                    continue;
+                const never = this.failed.has(cell) ? 'every add of it failed' : 'nobody ever added it';
+                const why = first === NONE ? never : 'its add began only later';
+                this.phantoms.push({ cell, state, read, why });
+            }
+            this.held[read] = cells.subarray(0, kept);
+        });
+    }
+}

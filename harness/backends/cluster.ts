@@ -1,0 +1,209 @@
+/**
+ * The interface between a run and any kind of cluster: start it, wait until it is ready, save its logs, remove it.
+ * Containers and simulations both implement it.
+ */
+
+import type { Observation } from '../../checkers/shared/fault-events.ts'
+import { type Clock, realClock, wallTime } from '../base/clock.ts'
+import { EnvironmentError } from '../base/errors.ts'
+import type { Ability } from '../plugin/capabilities/abilities.ts'
+import type { Cluster } from '../plugin/cluster.ts'
+import type { ClusterNode } from '../plugin/members.ts'
+import type { OptionValues } from '../plugin/options.ts'
+import type { System } from '../plugin/system.ts'
+
+/** Usual deadline for the cluster to become ready, at its start and after the last heal; ms. */
+export const READY_MS = 60_000
+
+export interface ClusterRequest {
+  /** Unique on the machine; part of every name that the run creates. */
+  readonly runId: string
+  readonly systemName: string
+  readonly system: System
+  /** An image reference that replaces the system's default image: one for all nodes, or `NODE=IMAGE,…`. */
+  readonly image?: string
+  /** One version for all nodes, or `NODE=VERSION,…`. Defaults to the system's default version. */
+  readonly version?: string
+  readonly nodes: number
+  readonly options: OptionValues
+  /** Maps each planned fault to the abilities that it needs. If this machine lacks one, `up` fails before any node starts. */
+  readonly needs?: Readonly<Record<string, readonly Ability[]>>
+  /** Whether to read the assertions that real processes report through an Antithesis SDK. */
+  readonly hasAssertions?: boolean
+  /** Shows a progress message to the user. */
+  readonly progress: (line: string) => void
+  /** Aborts the start. Everything created so far is removed before `up` rejects. */
+  readonly signal: AbortSignal
+}
+
+export interface NodeWatch {
+  /** Waits until all exits so far have been reported. Absent if exits are reported immediately. */
+  flush?(): Promise<void>
+  stop(): void
+}
+
+/** How to reach a node that stays running after schism has exited. */
+export interface KeptNode {
+  readonly node: string
+  readonly address: string
+  /** The command that opens a shell in the node's container. */
+  readonly shell: string
+}
+
+/** The address of a container, for users who drive the cluster from their own code. */
+export interface ContainerAddress {
+  readonly name: string
+  readonly role: string
+  readonly service?: string
+  readonly isHelper: boolean
+  readonly host: string
+  /** The TCP ports on which the container is listening. */
+  readonly ports: readonly number[]
+}
+
+/** How a process reaches containers whose addresses it cannot route to (`docker/tunnel/proxy.ts`). */
+export interface TunnelRoute {
+  /** The proxy's ports on the loopback interface. */
+  readonly proxyPort: number
+  readonly dataPort: number
+  readonly addresses: readonly string[]
+}
+
+/** For users who drive a cluster from their own code. Covers helpers too. */
+export interface ContainerAccess {
+  list(): Promise<readonly ContainerAddress[]>
+  /** Returns the route for `redirectSockets` in another process, or undefined if the containers are directly reachable. */
+  findRoute(): TunnelRoute | undefined
+  /** The last lines that a container has printed, across restarts. */
+  readLog(name: string, lines: number): Promise<readonly string[]>
+  /** Runs a command in a container and returns its output, like `Cluster.exec`. */
+  exec(name: string, argv: readonly string[]): Promise<string>
+  /** @throws EnvironmentError if this machine lacks what a fault needs */
+  requireAbilities(fault: string, needs: readonly Ability[]): Promise<void>
+}
+
+export type Outage = Extract<Observation, { readonly kind: 'outage' }>
+
+/** Monitors the controller's connection to a cluster that runs outside its own process. */
+export interface ContactMonitor {
+  /** Aborts with an EnvironmentError when contact is lost for good. */
+  readonly lost: AbortSignal
+  /** Reports each outage when it ends. @returns a function that stops watching */
+  watch(onOutage: (outage: Outage) => void): () => void
+  /** Waits until the cluster answers or contact is lost. By then, all earlier outages have been reported. */
+  confirm(): Promise<void>
+}
+
+export interface RunningCluster extends Cluster {
+  readonly contact?: ContactMonitor
+  /** Stand-ins for the system's clients, if those must run inside the cluster. */
+  readonly clients?: System['clients']
+  readonly setUp?: System['setUp']
+  /** Absent if the nodes are not containers. */
+  readonly access?: ContainerAccess
+  /** Describes the environment for the report: engine, kernel, image and subnet. */
+  readonly facts: Readonly<Record<string, string>>
+  /**
+   * Waits until the system is ready, polling every 50 ms.
+   * @throws NotReady with the last log lines, after `deadlineMs` or when a node's process exits
+   */
+  awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void>
+  /** Starts to report crashes and protocol violations of nodes to `observe`. Absent if schism does not run the nodes. */
+  watchNodes?(observe: (observation: Observation) => void): NodeWatch
+  /** The last lines that a node's current process has printed. */
+  readOutput?(node: string): Promise<readonly string[]>
+  /** The load per core of the busiest machine that runs nodes. Absent if that is always this machine. */
+  readLoad?(): Promise<number>
+  /** Counts the messages sent so far. Absent unless schism itself delivers them. */
+  countMessages?(): Observation
+  /** Adds observations to the history that are only available at the end of the run. */
+  finish?(observe: (observation: Observation) => void): Promise<void>
+  /** Writes `<node>.log` for each node into the folder: all output, with timestamps, across restarts. */
+  saveLogs(folder: string): Promise<void>
+  /** Restarts all nodes as a new cluster, with empty data. Absent if nodes have state outside their data folders. */
+  reset?(): Promise<void>
+  /** Leaves the nodes running until `schism clean`; call it instead of `down`. Absent if nodes cannot outlive this process. */
+  keep?(): Promise<readonly KeptNode[]>
+  /** Removes everything that this run created. Idempotent. @throws EnvironmentError naming what could not be removed */
+  down(): Promise<void>
+}
+
+/** Provides a run with its clock and its cluster, either real or simulated. */
+export interface Environment {
+  /** The run's clock: real or simulated time. */
+  readonly clock: Clock
+  /** The wall-clock time at which `clock` was zero; absent for simulated time. */
+  readonly origin?: Date
+  /** Resets `clock` to zero and returns the new origin. Absent for simulated time. */
+  restart?(): Date
+  /** Advances the clock until `work` settles. In a simulation, timers fire only during this call. */
+  drive<T>(work: Promise<T>): Promise<T>
+  up(request: ClusterRequest): Promise<RunningCluster>
+}
+
+/** An environment that uses real time, for clusters that are not simulated. */
+export const realEnvironment = (
+  kind: Pick<ClusterKind, 'up'>,
+  clock = realClock(),
+): Environment => {
+  return {
+    clock,
+    origin: wallTime(),
+    restart: () => {
+      clock.restart()
+      return wallTime()
+    },
+    drive: (work) => work,
+    up: async (request) => {
+      for (const driver of request.system.drivers ?? []) await driver.load(request)
+      return kind.up(request)
+    },
+  }
+}
+
+/** The names of everything that a clean-up removed. */
+export interface CleanReport {
+  readonly containers: readonly string[]
+  readonly networks: readonly string[]
+  readonly volumes: readonly string[]
+  readonly folders: readonly string[]
+  readonly images: readonly string[]
+}
+
+/** The result of checking one requirement or optional feature of a kind of cluster on this machine. */
+export interface SupportCheck {
+  readonly name: string
+  /** `missing` prevents all runs; `limited` only rules out some faults. */
+  readonly state: 'ok' | 'limited' | 'missing'
+  /** A one-line message with the result of the check, and the remedy if it failed. */
+  readonly says: string
+}
+
+export interface ClusterKind {
+  up(request: ClusterRequest): Promise<RunningCluster>
+  /**
+   * Removes what dead controllers left on this machine. With `all`, also removes the runs of other live controllers; with
+   * `kept`, also the clusters that were left running on purpose.
+   * @throws EnvironmentError naming what could not be removed
+   */
+  clean(options: { readonly all: boolean; readonly kept?: boolean }): Promise<CleanReport>
+  /**
+   * Checks which requirements and abilities this machine has. Abilities can be tested only once the images exist.
+   * @param building if given, missing images are built first
+   */
+  support(building?: Pick<ClusterRequest, 'progress' | 'signal'>): Promise<readonly SupportCheck[]>
+}
+
+/** The nodes and helpers that clients connect to. */
+export const listServingNodes = ({ nodes, helpers = [] }: Cluster): readonly ClusterNode[] =>
+  [...nodes, ...helpers].filter(({ serves }) => serves)
+
+/** @throws EnvironmentError when there is no such node */
+export const findNode = <N extends { readonly name: string }>(
+  nodes: readonly N[],
+  name: string,
+): N => {
+  const node = nodes.find((candidate) => candidate.name === name)
+  if (node === undefined) throw new EnvironmentError(`no node is called ${name}`)
+  return node
+}

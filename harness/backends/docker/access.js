@@ -1,0 +1,63 @@
+/** Gives a user's own code the addresses, ports and logs of containers, and runs commands in them. */
+import { defined } from '../../../results/defined.ts';
+import { EnvironmentError } from '../../base/errors.ts';
+import { oneAtATime } from '../../base/promises.ts';
+import { findNode } from '../cluster.ts';
+import { requireAbilities } from './abilities.ts';
+import { runCommand } from './channel.ts';
+import { readLastLines } from './logs.ts';
+export const createContainerAccess = (parts) => {
+    const { hosts, nodes, members } = parts;
+    const { system, needs: prepared = {} } = parts.request ?? {};
+    const tried = new Set(Object.values(prepared).flat());
+    const inTurn = oneAtATime();
+    const describe = async ({ name, engine, addresses, networkPid }) => {
+        const member = members.find((one) => one.name === name);
+        const { service } = member ?? system?.helpers?.find((one) => one.name === name) ?? {};
+        const { agent } = hosts.find((host) => host.engine === engine);
+        return {
+            name,
+            role: member?.role ?? 'helper',
+            ...defined({ service }),
+            isHelper: member === undefined,
+            host: addresses.ipv4,
+            ports: networkPid > 0 ? await listPorts(agent, networkPid) : [],
+        };
+    };
+    return {
+        list: () => Promise.all(nodes.map(describe)),
+        findRoute: () => parts.tunnel?.route,
+        readLog: async (name, lines) => {
+            const node = findNode(nodes, name);
+            const versions = [...node.earlier, node.container];
+            const logs = versions.map((container) => readLastLines({ ...node, container }, lines));
+            return (await Promise.all(logs)).flat().slice(-lines);
+        },
+        exec: async (name, argv) => execInNode(findNode(nodes, name), argv),
+        requireAbilities: (fault, needs) => inTurn(async () => {
+            // Test each ability only once: some trials leave files in the agent's container, and would fail a second time.
+            const untried = needs.filter((need) => !tried.has(need));
+            for (const host of hosts)
+                await requireAbilities({ [fault]: untried }, { ...host, ...(system && { system }) });
+            for (const need of untried)
+                tried.add(need);
+        }),
+    };
+};
+/** Runs a command in a node's container and returns its output. @throws EnvironmentError if the exit code is not 0 */
+export const execInNode = async ({ name, engine, container }, argv) => {
+    const { exitCode, output, errors } = await runCommand(engine, container, argv);
+    if (exitCode === 0)
+        return output;
+    const reason = (errors || output).trim().replaceAll(/\s*\n\s*/g, '; ');
+    throw new EnvironmentError(`${name}: ${argv.join(' ')} ended with ${exitCode}: ${reason}`);
+};
+/** Lists a node's listening TCP ports. Skips loopback sockets, such as the engine's DNS server, which clients cannot reach. */
+const listPorts = async (agent, networkPid) => {
+    const sockets = await agent.runIn(networkPid, ['ss', '-Hltn']);
+    const ports = sockets.split('\n').flatMap((line) => {
+        const [, address = '', port] = /^LISTEN\s+\d+\s+\d+\s+(\S+):(\d+)\s/.exec(line) ?? [];
+        return port === undefined || /^(127\.|\[::1\]|\[::ffff:127\.)/.test(address) ? [] : [+port];
+    });
+    return [...new Set(ports)].toSorted((a, b) => a - b);
+};

@@ -1,0 +1,97 @@
+/**
+ * Disk faults. Power loss, I/O errors, stalls and full disks need a separate file system for each node (`storage.ts`).
+ * Throttling uses the node's cgroup and works on any disk.
+ */
+import { EnvironmentError } from '../../../base/errors.ts';
+import { findNode } from '../../cluster.ts';
+import { readNodePid } from '../containers.ts';
+import { createDataFileAccess } from './files.ts';
+import { locateDataMount, locateJail, runJailedProgram } from './jail.ts';
+import { mountOptions, thawArgv } from './storage.ts';
+/** A write that takes longer than this counts as stuck; a normal write takes a few ms. */
+const WRITE_TIMEOUT_S = 0.3;
+export const createNodeDisks = (agent, nodes) => ({
+    ...createDataFileAccess(agent, nodes.map(({ name }) => name)),
+    probe: (node) => runJailedProgram(agent, node, `write to the disk of ${node}`, 'disks/probe.pl', [
+        WRITE_TIMEOUT_S,
+    ]),
+    ...createFileSystemFaults(agent, nodes),
+    ...createThrottling(agent, nodes),
+});
+const createFileSystemFaults = (agent, nodes) => {
+    const all = nodes.filter(({ device }) => device !== undefined).map(({ name }) => name);
+    const deviceOf = (name) => {
+        const { device } = findNode(nodes, name);
+        if (device !== undefined)
+            return device;
+        throw new EnvironmentError(`the data folder of ${name} shares its file system with others`);
+    };
+    const runPowerScript = (what, verb, names) => {
+        const pairs = names.flatMap((name) => [locateJail(name), deviceOf(name)]);
+        const task = `${what} ${names.join(', ')}`;
+        return agent.runProgram(task, 'disks/power.pl', [verb, mountOptions, ...pairs]);
+    };
+    const setSpace = async (verb, names) => {
+        await Promise.all(names.map((name) => {
+            deviceOf(name);
+            return runJailedProgram(agent, name, `${verb} the disk of ${name}`, 'disks/space.sh', [
+                verb,
+            ]);
+        }));
+    };
+    return {
+        loseUnsynced: (names) => Promise.all(names.map(async (name) => parseLoss(name, await runPowerScript('take the power from', 'lose', [name])))),
+        fail: async (names) => {
+            await runPowerScript('fail the disks of', 'fail', names);
+        },
+        repair: async (names) => {
+            await Promise.all(names.map((name) => runPowerScript('repair the disk of', 'remount', [name])));
+        },
+        stall: async (names) => {
+            names.forEach(deviceOf);
+            await Promise.all(names.map((name) => agent.run(['fsfreeze', '-f', locateDataMount(locateJail(name))])));
+        },
+        release: async () => {
+            await agent.run(thawArgv);
+        },
+        fill: (names) => setSpace('fill', names),
+        empty: () => setSpace('empty', all),
+    };
+};
+const parseLoss = (node, output) => {
+    const [isLost, isKept, filesBack = 0, bytesBack = 0] = output.split(' ').map(Number);
+    return { node, lostUnsynced: isLost === 1, keptSynced: isKept === 1, filesBack, bytesBack };
+};
+const createThrottling = (agent, nodes) => {
+    const run = (verb, { name }, pid, bytes) => agent.runProgram(`${verb} the disk of ${name}`, 'disks/rate.sh', [
+        verb,
+        locateJail(name),
+        pid,
+        bytes,
+    ]);
+    const limit = async (node, bytesPerSecond) => {
+        const pid = await readNodePid(node);
+        // A stopped node has no cgroup, and therefore no limit.
+        if (pid > 0)
+            await run('limit', node, pid, bytesPerSecond);
+    };
+    return {
+        throttle: async (names, bytesPerSecond) => {
+            await Promise.all(names.map((name) => limit(findNode(nodes, name), bytesPerSecond)));
+        },
+        unthrottle: async () => {
+            await Promise.all(nodes.map((node) => limit(node, 0)));
+        },
+        writeRate: async (name, bytes) => {
+            const node = findNode(nodes, name);
+            return parseRate(await run('measure', node, await readNodePid(node), bytes));
+        },
+    };
+};
+/** Parses bytes per second from dd's last line, such as "65536 bytes (66 kB, 64 KiB) copied, 0.25 s, 262 kB/s". */
+export const parseRate = (output) => {
+    const [, bytes, s] = /^(\d+) bytes .*copied, ([\d.e-]+) s,/.exec(output) ?? [];
+    if (bytes === undefined)
+        throw new EnvironmentError(`dd said: ${output.trim()}`);
+    return Number(bytes) / Number(s);
+};

@@ -1,0 +1,105 @@
+/**
+ * Streams the nodes' output. The engine closes a container's log stream when its process exits, so we reopen the stream for
+ * as long as there is a listener. The engine then resends the lines of the last second. We skip these duplicates by counting
+ * them, because Podman's timestamps have only whole seconds.
+ */
+import { PassThrough, Writable } from 'node:stream';
+import { milliseconds, realClock, sleep, wallTime } from '../../base/clock.ts';
+import { settleAll, succeeds } from '../../base/promises.ts';
+import { callEngine } from '../shared/engine/engine.ts';
+import { toEngineTime } from './engine-time.ts';
+import { createTimestampStripper } from './logs.ts';
+/** The delay between attempts to open the log of a node that is down. */
+const RETRY_MS = 50;
+/** Longer lines are truncated to about this many characters. */
+const LONGEST_LINE = 65536;
+export const createNodeLogs = (nodes) => ({
+    follow: async (listen) => {
+        const ended = new AbortController();
+        const now = wallTime();
+        const followers = [];
+        for (const node of nodes)
+            followers.push(new Follower(node, await toEngineTime(node.engine, now), listen, ended.signal));
+        // Open all streams first, so that no line printed after this call returns is missed.
+        await settleAll(followers.map((follower) => follower.open()));
+        return () => ended.abort();
+    },
+});
+class Follower {
+    node;
+    listen;
+    signal;
+    /** Unix time in seconds on the engine's clock, like `second`. */
+    start;
+    /** The Unix time of the latest line, in whole seconds. `deliveredInSecond` counts the lines delivered from that second. */
+    second;
+    deliveredInSecond = 0;
+    /** How many already delivered lines the reopened stream will still repeat. */
+    repeats = 0;
+    constructor(node, since, listen, signal) {
+        this.node = node;
+        this.listen = listen;
+        this.signal = signal;
+        this.start = since.getTime() / 1000;
+        this.second = Math.floor(this.start);
+    }
+    /** Returns once the stream is open, and keeps following until the signal aborts. */
+    async open() {
+        const stream = await this.stream();
+        const output = new PassThrough().setEncoding('utf8');
+        let unread = '';
+        this.repeats = this.deliveredInSecond;
+        output.on('data', (text) => {
+            const lines = (unread + text).split('\n');
+            unread = lines.pop().slice(0, LONGEST_LINE);
+            for (const line of lines)
+                this.handleLine(line);
+        });
+        const withoutInnerTime = createTimestampStripper();
+        const frames = new Writable({
+            write: (payload, _, done) => {
+                output.write(withoutInnerTime(payload));
+                done();
+            },
+        });
+        this.node.engine.modem.demuxStream(stream, frames, frames);
+        const destroy = () => void stream.destroy();
+        this.signal.addEventListener('abort', destroy);
+        stream.on('error', destroy).on('close', () => {
+            this.signal.removeEventListener('abort', destroy);
+            void this.reopen();
+        });
+    }
+    async reopen() {
+        const clock = realClock();
+        while (!this.signal.aborted) {
+            await sleep(clock, milliseconds(RETRY_MS), this.signal);
+            if (this.signal.aborted)
+                return;
+            if (await succeeds(this.open()))
+                return;
+        }
+    }
+    async stream() {
+        const since = Math.max(this.start, this.second);
+        const stream = await callEngine(`follow the log of ${this.node.name}`, () => this.node.engine
+            .getContainer(this.node.container)
+            .logs({ follow: true, stdout: true, stderr: true, timestamps: true, since }));
+        return stream;
+    }
+    handleLine(line) {
+        const cut = line.indexOf(' ');
+        const second = Math.floor(Date.parse(line.slice(0, cut)) / 1000);
+        if (this.signal.aborted || cut === -1 || !(second >= this.second))
+            return;
+        if (second > this.second) {
+            this.second = second;
+            this.deliveredInSecond = 0;
+            this.repeats = 0;
+        }
+        if (this.repeats-- > 0)
+            return;
+        this.deliveredInSecond++;
+        this.listen({ node: this.node.name, text: line.slice(cut + 1) });
+    }
+}

@@ -1,0 +1,67 @@
+/**
+ * Lists the local files to copy into a container, with the modes and owners that a bind mount would show on this platform.
+ * Sockets, pipes and devices are skipped, so a container cannot reach a local program through a mount.
+ */
+import { access, constants, lstat, readdir, realpath } from 'node:fs/promises';
+import { join } from 'node:path';
+import bytes from 'bytes';
+import { isSchismOutput } from '../../../results/store.ts';
+import { messageOf, UsageError } from '../../base/errors.ts';
+import { describeFile } from '../shared/engine/archive.ts';
+/** The size is limited because every run copies the files again. */
+const MAX_BYTES = 2 * 2 ** 30;
+const MAX_ENTRIES = 200000;
+/** Lists a local file or folder as archive entries. @throws UsageError if a file cannot be read, or a limit is exceeded */
+export const listLocalFiles = async (from, options) => {
+    const entries = [];
+    const leftOut = [];
+    let size = 0;
+    const visit = async (path, name) => {
+        const found = await lstat(path);
+        const entry = await describeFile(path, name, found, options.platform);
+        if (entry === undefined)
+            return void leftOut.push(path);
+        entries.push({
+            ...entry,
+            header: { ...entry.header, ...mapPermissions(entry, found, options) },
+        });
+        size += entry.header.size ?? 0;
+        if (size > MAX_BYTES || entries.length > MAX_ENTRIES)
+            throw new Error(`expected at most ${bytes(MAX_BYTES)} and ${MAX_ENTRIES} files; mount less, or put the files into the image`);
+        if (found.isFile())
+            await access(path, constants.R_OK);
+        if (!found.isDirectory())
+            return;
+        // Skip schism's own results, which grow with each run and change while they are read.
+        const holdsResults = `${name}/`.includes('/results/');
+        for (const inner of (await readdir(path)).toSorted())
+            if (!(holdsResults && isSchismOutput(join(path, inner))))
+                await visit(join(path, inner), `${name}/${inner}`);
+    };
+    try {
+        await visit(await realpath(from), '.');
+        if (entries.length === 0)
+            throw new Error('found a socket, pipe or device, expected a file or a folder');
+    }
+    catch (error) {
+        throw new UsageError(`cannot copy ${from} into a container: ${messageOf(error)}`);
+    }
+    return { entries, size, leftOut };
+};
+/** The user nobody, and the last id of the range that a rootless engine usually has. */
+const NOBODY = 65534;
+const mapPermissions = ({ header: { mode = 0, type } }, { uid, gid }, { isWritable, isRootless, platform = process.platform }) => {
+    if (platform !== 'linux') {
+        // On macOS and Windows, all container users can read mounted files. Avoid world-writable files, which MySQL ignores.
+        if (type === 'directory')
+            return { mode: isWritable ? 0o777 : 0o755 };
+        return { mode: (mode & 0o100 ? 0o755 : 0o644) | (isWritable ? 0o020 : 0) };
+    }
+    if (!isRootless)
+        return { uid, gid };
+    // The user of a rootless engine is root in its containers.
+    return {
+        uid: uid === process.getuid?.() ? 0 : NOBODY,
+        gid: gid === process.getgid?.() ? 0 : NOBODY,
+    };
+};

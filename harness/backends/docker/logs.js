@@ -1,0 +1,100 @@
+/** Reads the output of nodes, across restarts and kills. */
+import { createWriteStream } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { promisify } from 'node:util';
+import { settleAll } from '../../base/promises.ts';
+import { callEngine } from '../shared/engine/engine.ts';
+import { SEARCHED_LINES } from '../shared/logged-error.ts';
+import { toEngineTime } from './engine-time.ts';
+import { isPodman } from './podman.ts';
+/** Writes `<node>.log` for each node. @param since if given, lines from before this time are omitted */
+export const saveLogs = async (nodes, folder, since) => {
+    await mkdir(folder, { recursive: true });
+    await settleAll(nodes.map((node) => callEngine(`save the log of ${node.name}`, () => pipeline(streamLog(node, since), createWriteStream(join(folder, `${node.name}.log`))))));
+};
+async function* streamLog(node, since) {
+    const from = await toSeconds(node, since ?? new Date(0));
+    const query = { stdout: true, stderr: true, timestamps: true, since: from };
+    for (const container of [...node.earlier, node.container]) {
+        // Make the request by hand, because dockerode streams a log only with `follow`.
+        const request = {
+            method: 'GET',
+            path: `/containers/${container}/logs?`,
+            options: query,
+            isStream: true,
+            statusCodes: { 200: true, 404: 'no such container', 500: 'server error' },
+        };
+        const framed = await promisify(node.engine.modem.dial.bind(node.engine.modem))(request);
+        const withoutInnerTime = createTimestampStripper();
+        let rest = Buffer.alloc(0);
+        for await (const chunk of framed) {
+            rest = Buffer.concat([rest, chunk]);
+            const end = findLastFrameEnd(rest);
+            yield Buffer.concat(splitFrames(rest.subarray(0, end)).map(withoutInnerTime));
+            rest = rest.subarray(end);
+        }
+    }
+}
+/**
+ * Each log frame starts with a timestamp. Podman sends one frame per write, so a line that was written in pieces, such as a
+ * Go panic, would have timestamps in the middle. The returned function strips those. It must see all frames, in order.
+ */
+export const createTimestampStripper = () => {
+    let isInLine = false;
+    return (payload) => {
+        const kept = isInLine ? payload.subarray(payload.indexOf(' ') + 1) : payload;
+        isInLine = payload.at(-1) !== 0x0a;
+        return kept;
+    };
+};
+const findLastFrameEnd = (framed) => {
+    for (let at = 0;;) {
+        const end = at + 8 <= framed.length ? at + 8 + framed.readUInt32BE(at + 4) : Infinity;
+        if (end > framed.length)
+            return at;
+        at = end;
+    }
+};
+/** The last lines that a node printed, without timestamps. */
+export const readLastLines = async (node, lines) => {
+    const log = await readLog(node.engine, node, { tail: lines, timestamps: false });
+    return log.toString('utf8').split('\n').filter(Boolean);
+};
+/** The last `SEARCHED_LINES` lines that a node has printed since the given time, without timestamps. */
+export const readOutput = async (node, since) => {
+    const options = { tail: SEARCHED_LINES, timestamps: false, since: await toSeconds(node, since) };
+    return (await readLog(node.engine, node, options)).toString('utf8').split('\n');
+};
+const toSeconds = async ({ engine }, time) => (await toEngineTime(engine, time)).getTime() / 1000;
+const readLog = async (engine, { name, container }, { tail, ...options }) => {
+    const all = { stdout: true, stderr: true, follow: false, ...options };
+    // On Podman, fetch the whole log: with `tail`, it returns the pieces of a line in reverse order.
+    const query = (await isPodman(engine)) ? all : { ...all, tail };
+    const log = await callEngine(`read the log of ${name}`, async () => joinFrames(await engine.getContainer(container).logs(query)));
+    return keepLastLines(log, tail);
+};
+const keepLastLines = (log, lines) => {
+    let end = log.length - 1;
+    for (let kept = 0; kept < lines; kept++) {
+        end = end > 0 ? log.lastIndexOf('\n', end - 1) : -1;
+        if (end < 0)
+            return log;
+    }
+    return log.subarray(end + 1);
+};
+/**
+ * The engine multiplexes stdout and stderr into frames: an 8-byte header (stream, 3 zeros, length) and a payload.
+ * Concatenates the payloads; the last frame may be truncated.
+ */
+export const joinFrames = (framed) => Buffer.concat(splitFrames(framed));
+const splitFrames = (framed) => {
+    const payloads = [];
+    for (let at = 0; at + 8 <= framed.length;) {
+        const end = at + 8 + framed.readUInt32BE(at + 4);
+        payloads.push(framed.subarray(at + 8, end));
+        at = end;
+    }
+    return payloads;
+};

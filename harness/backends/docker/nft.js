@@ -1,0 +1,91 @@
+/** The nftables table with the drop rules of the current partition. */
+export const grudgeTable = 'schism';
+/** The nftables table that counts probe packets. It exists only while links are being probed. */
+export const probeTable = 'schism_probe';
+/** Probes go to the port of the discard protocol, which no system under test uses. */
+export const probePort = 9;
+/** Lets neighbour discovery (IPv6's ARP) through. Otherwise a one-way partition would block both directions. */
+export const neighbourDiscoveryRule = 'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept';
+/**
+ * Generates a script that drops all packets from `senders` and all packets to `receivers`. Callers use `receivers` only for
+ * the clients, because the clients' host cannot have rules of its own.
+ */
+export const renderGrudgeScript = (senders, receivers = []) => replaceTable(grudgeTable, [
+    ...dropChain('incoming', 'input', 'saddr', senders),
+    ...(receivers.length === 0 ? [] : dropChain('outgoing', 'output', 'daddr', receivers)),
+]);
+const dropChain = (name, hook, side, members) => [
+    `chain ${name} {`,
+    `type filter hook ${hook} priority -300`,
+    ...(members.length === 0
+        ? []
+        : [
+            neighbourDiscoveryRule,
+            ...groupByFamily(members).flatMap(({ family, addresses }) => {
+                const match = `${family} ${side} { ${addresses.join(', ')} }`;
+                // Count only the system's own traffic, not probes or the "port unreachable" replies to them.
+                return [
+                    `${match} udp dport ${probePort} drop`,
+                    `${match} ${family === 'ip' ? 'icmp' : 'icmpv6'} type destination-unreachable drop`,
+                    `${match} counter drop comment "cut"`,
+                ];
+            }),
+        ]),
+    '}',
+];
+/** Counts the probes from and to each peer twice: just before and just after the partition's drop rules. */
+export const renderProbeScript = (senders, receivers = {}) => replaceTable(probeTable, [
+    ...countChains('input', 'saddr', senders),
+    ...(Object.keys(receivers).length === 0 ? [] : countChains('output', 'daddr', receivers)),
+]);
+const countChains = (hook, side, members) => [
+    { stage: 'arrived', priority: -310 },
+    { stage: 'passed', priority: -290 },
+].flatMap(({ stage, priority }) => [
+    `chain ${hook}_${stage} {`,
+    `type filter hook ${hook} priority ${priority}`,
+    ...Object.entries(members).flatMap(([name, addresses]) => groupByFamily([addresses]).map(({ family, addresses: [address] }) => `${family} ${side} ${address} udp dport ${probePort} counter comment "${family} ${name}"`)),
+    '}',
+]);
+/** Generates a script that deletes tables. It creates each table first, so a missing table is not an error. */
+export const deleteTables = (tables, family = 'inet') => tables.map((table) => `table ${family} ${table} {}\ndelete table ${family} ${table}\n`).join('');
+/** Reads `nft -j list table inet schism_probe`. */
+export const parseProbeCounts = (json) => {
+    const counts = new Map();
+    for (const { chain, comment, packets } of parseCounters(json)) {
+        const [hook, stage = ''] = chain.split('_');
+        const key = `${hook === 'input' ? 'in' : 'out'} ${comment}`;
+        counts.set(key, { ...(counts.get(key) ?? { arrived: 0, passed: 0 }), [stage]: packets });
+    }
+    return [...counts].map(([key, count]) => {
+        const [direction, family, peer = ''] = key.split(' ');
+        return { direction, peer, family, ...count };
+    });
+};
+/** Parses the output of `nft -j list`, and returns the packet count of each rule that has a comment. */
+export const parseCounters = (json) => {
+    const { nftables } = JSON.parse(json);
+    return nftables.flatMap(({ rule }) => {
+        if (rule?.comment === undefined)
+            return [];
+        const { table, chain, comment, expr } = rule;
+        const packets = expr.find(({ counter }) => counter !== undefined)?.counter?.packets ?? 0;
+        return [{ table, chain, comment, packets }];
+    });
+};
+const groupByFamily = (members) => {
+    const ipv6 = members.flatMap((member) => (member.ipv6 === undefined ? [] : [member.ipv6]));
+    return [
+        { family: 'ip', addresses: members.map((member) => member.ipv4) },
+        { family: 'ip6', addresses: ipv6 },
+    ].filter(({ addresses }) => addresses.length > 0);
+};
+/** Generates a script that replaces a table's content. Each statement gets its own line, because nft rejects `} }`. */
+export const replaceTable = (table, lines, family = 'inet') => [
+    `table ${family} ${table} {}`,
+    `flush table ${family} ${table}`,
+    `table ${family} ${table} {`,
+    ...lines,
+    '}',
+    '',
+].join('\n');

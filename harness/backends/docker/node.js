@@ -1,0 +1,200 @@
+/**
+ * A node is two containers. The holder sleeps and owns the network namespace, so addresses and rules survive a kill and
+ * a restart of the node. The other one joins that namespace and runs the tested image, unmodified.
+ */
+import { pack } from 'tar-stream';
+import { settleAll } from '../../base/promises.ts';
+import { callEngine, describeEngine } from '../shared/engine/engine.ts';
+import { labelKeys } from '../shared/engine/labels.ts';
+import { mountOptions, prepareVolume } from './disks/storage.ts';
+import { createWithVolumes, isPodman } from './podman.ts';
+/** The engine keeps the last 32 to 64 MB of a log, so that a node cannot fill the disk or our memory with it. */
+const logRotation = { 'max-size': '32m', 'max-file': '2' };
+/** Translates a node's settings for the engine. Network settings are left out, because they belong to its holder container. */
+const hostSettings = (settings) => {
+    const { limits = [], sharedMemoryBytes, memoryFolders = {} } = settings;
+    const { capabilities = [], withoutCapabilities = [], groups = [], restarts } = settings;
+    return {
+        ...(restarts === undefined ? {} : { RestartPolicy: { Name: 'on-failure' } }),
+        CapAdd: [...capabilities],
+        CapDrop: [...withoutCapabilities],
+        GroupAdd: [...groups],
+        Ulimits: limits.map(({ name, soft, hard }) => ({ Name: name, Soft: soft, Hard: hard })),
+        ...(sharedMemoryBytes === undefined ? {} : { ShmSize: sharedMemoryBytes }),
+        Tmpfs: { ...memoryFolders },
+        ...(settings.init === undefined ? {} : { Init: true }),
+        ReadonlyRootfs: settings.readOnly === true,
+    };
+};
+const networkSettings = async (engine, request) => {
+    const { hosts = [], sysctls = {} } = request.spec.settings ?? {};
+    const { product, isRootless } = await describeEngine(engine);
+    // Allow ping sockets, which the agent uses to measure links. Only rootful Docker allows them by default.
+    const ping = product === 'Podman' || isRootless ? { 'net.ipv4.ping_group_range': '0 0' } : {};
+    return {
+        ExtraHosts: [...hosts, ...(product === 'Podman' ? listHosts(request) : [])],
+        Sysctls: { ...ping, ...sysctls },
+    };
+};
+/** The name of a node's container and of its volume. */
+export const containerName = (runId, node) => `schism-${runId}-${node}`;
+/** Creates a node without starting it. */
+export const createNode = async (engine, request) => {
+    const { peer, addresses } = request;
+    const container = containerName(request.runId, peer.name);
+    const holder = `${container}-net`;
+    const created = await createHolder(engine, holder, request);
+    const [networkPid, prepared] = await settleAll([
+        startHolder(created, peer.name),
+        prepareNode(engine, container, holder, request),
+    ]);
+    await removeDefaultRoutes(await request.agent, networkPid);
+    return {
+        name: peer.name,
+        engine,
+        container,
+        earlier: [],
+        ...prepared,
+        addresses,
+        networkPid,
+        dataFolder: request.spec.dataFolder,
+        stopSignal: request.spec.stopSignal ?? 'SIGTERM',
+        isSupervised: request.spec.isSupervised,
+        helperImage: request.agentImage,
+        labels: request.labels,
+        uploads: request.uploads,
+    };
+};
+/** Removes the default routes, which older engines set even in internal networks: nothing may leave the machine. */
+const removeDefaultRoutes = (agent, networkPid) => agent.runIn(networkPid, ['sh', '-c', 'ip -4 route flush default && ip -6 route flush default']);
+const startHolder = (holder, node) => callEngine(`start the holder of ${node}`, async () => {
+    await holder.start();
+    return (await holder.inspect()).State.Pid;
+});
+/**
+ * Lists /etc/hosts entries for Podman. Its DNS server is optional, and shares the clients' address, which faults can cut
+ * off. Podman also copies the host's /etc/hosts, where `n1` may be another machine; our entries take precedence.
+ */
+const listHosts = ({ peer, peers, spec }) => {
+    const { hostname = peer.name } = spec.settings ?? {};
+    const others = peers.filter(({ name }) => name !== hostname);
+    return [`${hostname}:${peer.address}`, ...others.map(({ name, address }) => `${name}:${address}`)];
+};
+const createHolder = (engine, name, request) => callEngine(`create the holder of ${request.peer.name}`, async () => {
+    const { peer, subnet, addresses, labels } = request;
+    const { settings = {} } = request.spec;
+    const { hostname = peer.name, domain, aliases = [] } = settings;
+    return engine.createContainer({
+        name,
+        Image: request.agentImage,
+        Cmd: ['sleep', 'infinity'],
+        Hostname: hostname,
+        ...(domain === undefined ? {} : { Domainname: domain }),
+        Labels: { ...labels },
+        HostConfig: {
+            Init: true,
+            CapDrop: ['ALL'],
+            NetworkMode: subnet.name,
+            LogConfig: { Type: 'none', Config: {} },
+            ...(await networkSettings(engine, request)),
+        },
+        NetworkingConfig: {
+            EndpointsConfig: {
+                [subnet.name]: {
+                    Aliases: [peer.name, ...aliases],
+                    IPAMConfig: {
+                        IPv4Address: addresses.ipv4,
+                        ...(addresses.ipv6 === undefined ? {} : { IPv6Address: addresses.ipv6 }),
+                    },
+                },
+            },
+        },
+    });
+});
+/** Creates the node's container while the holder is starting. The holder only has to run once the node starts. */
+const prepareNode = async (engine, name, holder, request) => {
+    const volume = await callEngine(`create ${request.peer.name}`, () => prepareVolume(request.agent, request.storage, request.peer.name));
+    const containerId = await createContainer(engine, name, holder, request, volume);
+    return { containerId, device: volume?.device };
+};
+/** Replaces the container of a stopped node, keeping its data and addresses. */
+export const replaceContainer = async (node, request) => {
+    const { name, engine, container, earlier, device } = node;
+    const old = `${container}-before-${earlier.length + 1}`;
+    await callEngine(`rename the container of ${name}`, () => engine.getContainer(container).rename({ name: old }));
+    earlier.push(old);
+    // The engine reuses the existing volume and ignores these options.
+    const volume = device === undefined ? undefined : { type: 'ext4', device, o: mountOptions };
+    node.containerId = await createContainer(engine, container, `${container}-net`, request, volume);
+};
+/** Creates a node's container without starting it. @returns its id */
+const createContainer = (engine, name, holder, { runId, peer, spec, image, agentImage, labels, uploads }, volume) => callEngine(`create ${peer.name}`, async () => {
+    const { dataFolder, settings = {} } = spec;
+    const local = await uploads.provide(spec);
+    const nodeLabels = { ...labels, [labelKeys.member]: peer.name };
+    const container = await createWithVolumes(engine, {
+        name,
+        Image: image,
+        ...chooseCommand(spec),
+        Env: Object.entries(spec.env ?? {}).map(([key, value]) => `${key}=${value}`),
+        ...(spec.user === undefined ? {} : { User: spec.user }),
+        ...(settings.workingFolder === undefined ? {} : { WorkingDir: settings.workingFolder }),
+        OpenStdin: settings.openInput === true,
+        Labels: { ...nodeLabels, ...(volume && { [labelKeys.disks]: agentImage }) },
+        HostConfig: {
+            ...hostSettings(settings),
+            NetworkMode: `container:${holder}`,
+            // On Podman, share the holder's host name explicitly. Docker shares it along with the network, and rejects this setting.
+            ...((await isPodman(engine)) && { UTSMode: `container:${holder}` }),
+            Mounts: [
+                ...(dataFolder === undefined
+                    ? []
+                    : [describeMount(name, dataFolder, nodeLabels, volume)]),
+                ...(settings.volumes ?? []).map((shared) => describeMount(containerName(runId, `volume-${shared.name}`), shared.to, labels, undefined)),
+                ...local.mounts,
+            ],
+            // Always log to JSON files, because the engine's default log driver may not support reading.
+            LogConfig: { Type: 'json-file', Config: logRotation },
+        },
+    });
+    if (spec.files !== undefined)
+        await putFiles(container, spec.files, spec.user);
+    await local.copyInto(container);
+    return container.id;
+});
+/** Overrides the image's entry point, which would otherwise wrap `argv`, unless the settings say to keep it. */
+const chooseCommand = ({ argv, settings, }) => {
+    if (settings?.entryPoint !== 'image')
+        return { Entrypoint: [argv[0] ?? ''], Cmd: argv.slice(1) };
+    return argv.length === 0 ? {} : { Cmd: [...argv] };
+};
+const describeMount = (volume, folder, labels, options) => ({
+    Type: 'volume',
+    Source: volume,
+    Target: folder,
+    VolumeOptions: {
+        NoCopy: false,
+        Labels: { ...labels },
+        DriverConfig: { Name: 'local', Options: { ...options } },
+    },
+});
+/** Writes files into a stopped node. @param files absolute path → text */
+export const writeFiles = ({ name, engine, container }, files) => callEngine(`write into ${name}`, () => putFiles(engine.getContainer(container), files, undefined));
+const putFiles = async (container, files, user) => {
+    // Files cannot be assigned to a user by name here, so they are world-writable if the node sets its own user.
+    const owned = { mode: user === undefined ? 0o644 : 0o666, uid: 0, gid: 0 };
+    const texts = Object.entries(files).map(async ([to, text]) => ({
+        ...owned,
+        to,
+        text: typeof text === 'string' ? text : await text(),
+    }));
+    await putTexts(container, await Promise.all(texts));
+};
+/** Copies text files into a container. The archive has no folder entries, which would overwrite the modes of existing folders. */
+export const putTexts = async (container, texts) => {
+    const archive = pack();
+    for (const { to, text, ...owned } of texts)
+        archive.entry({ name: to.replace(/^\/+/, ''), ...owned }, text);
+    archive.finalize();
+    await container.putArchive(archive, { path: '/' });
+};

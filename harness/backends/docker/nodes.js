@@ -1,0 +1,131 @@
+/**
+ * Creates a run's nodes and helpers concurrently, and starts each one as soon as its dependencies are started, healthy or
+ * completed. Spare nodes, which a fault may add later, are created but not started.
+ */
+import { milliseconds, monotonicMs, realClock, sleep } from '../../base/clock.ts';
+import { EnvironmentError, NotReady, UsageError } from '../../base/errors.ts';
+import { chooseDataFolder } from '../shared/data-folder.ts';
+import { callEngine } from '../shared/engine/engine.ts';
+import { quoteLogs } from '../shared/ready.ts';
+import { runCommand } from './channel.ts';
+import { inspectNode } from './containers.ts';
+import { containerName, createNode } from './node.ts';
+import { toStartingNode } from './ready.ts';
+import { Uploads } from './uploads.ts';
+/** How long a node waits for a dependency. */
+const DEPENDENCY_TIMEOUT_MS = 60000;
+const pollMs = 200;
+export const startNodes = (request, parts) => {
+    const { system } = request;
+    const own = parts.peers.slice(0, system.members(request.nodes).length);
+    const helpers = new Set(system.helpers?.map(({ name }) => name));
+    const known = [...own, ...parts.peers.filter(({ name }) => helpers.has(name))];
+    const started = new Map();
+    const volumes = new Map();
+    const uploadsTo = shareUploads(request, parts);
+    parts.peers.forEach((peer, nth) => {
+        const isHelper = helpers.has(peer.name);
+        const start = async () => {
+            const spec = system.spec(peer, known, request.options);
+            const { engine, agent } = parts.hostOf(peer.name);
+            for (const { name } of spec.settings?.volumes ?? []) {
+                if ((volumes.get(name) ?? engine) !== engine)
+                    throw new UsageError(`SCHISM_ENGINES: nodes on two hosts cannot share the volume ${name}`);
+                volumes.set(name, engine);
+            }
+            // Disk faults do not affect helpers, so the agent needs no access to their data.
+            const storage = isHelper ? 'plain' : parts.storage;
+            const uploads = uploadsTo(engine);
+            const node = await create(engine, request, {
+                ...parts,
+                agent,
+                storage,
+                uploads,
+                peer,
+                spec,
+                nth,
+            });
+            if (nth >= own.length && !isHelper)
+                return { node, spec };
+            for (const after of spec.settings?.after ?? [])
+                await awaitNode(after, await started.get(after.name), request.signal);
+            await callEngine(`start ${node.name}`, () => engine.getContainer(node.container).start());
+            return { node, spec };
+        };
+        started.set(peer.name, start());
+    });
+    return [...started.values()].map(async (one) => (await one).node);
+};
+/** Returns a function that gives each engine one `Uploads`, so that a file is uploaded once for all nodes on that engine. */
+const shareUploads = ({ runId, progress }, { images, labels }) => {
+    const request = {
+        name: containerName(runId, 'mounted.files'),
+        image: images.agent.name,
+        labels,
+        progress,
+    };
+    const known = new Map();
+    return (engine) => {
+        if (!known.has(engine))
+            known.set(engine, new Uploads(engine, request));
+        return known.get(engine);
+    };
+};
+const create = async (engine, { runId, needs = {} }, parts) => {
+    const { peer, spec, nth, images, subnet, storage } = parts;
+    const image = images.of(peer);
+    const dataFolder = spec.dataFolder ?? chooseDataFolder(spec, await readImageVolumes(engine, image.id));
+    if (dataFolder === undefined && storage !== 'plain')
+        refuseDiskFaults(peer.name, needs);
+    return createNode(engine, {
+        ...parts,
+        runId,
+        spec: dataFolder === undefined ? spec : { ...spec, dataFolder },
+        image: image.id,
+        agentImage: images.agent.name,
+        addresses: subnet.addresses(nth),
+    });
+};
+const readImageVolumes = async (engine, image) => {
+    const { Config } = await callEngine(`inspect ${image}`, () => engine.getImage(image).inspect());
+    return Config.Volumes;
+};
+/** Rejects the run's disk faults, which would test nothing on a node without a data folder. */
+const refuseDiskFaults = (name, needs) => {
+    const disks = ['files', 'volume', 'disk-rate'];
+    const fault = Object.keys(needs).find((one) => needs[one].some((need) => disks.includes(need)));
+    throw new EnvironmentError(`fault ${fault}: ${name} has no data folder: no volume is its own`);
+};
+/** Waits until a dependency is started, healthy or completed, as `until` specifies. */
+const awaitNode = async ({ name, until }, { node, spec }, signal) => {
+    if (until === 'started')
+        return;
+    const begun = monotonicMs();
+    for (;;) {
+        signal.throwIfAborted();
+        const { State } = await inspectNode(node);
+        const hasEnded = State.Status === 'exited';
+        if (until === 'completed' && hasEnded && State.ExitCode === 0)
+            return;
+        const isLate = monotonicMs() - begun > DEPENDENCY_TIMEOUT_MS;
+        if (hasEnded || isLate) {
+            const what = isLate
+                ? `is not ${until} after ${DEPENDENCY_TIMEOUT_MS / 1000} s`
+                : `ended with ${State.ExitCode}`;
+            const reason = `${name} ${what}`;
+            throw new NotReady(reason, reason, await quoteLogs([toStartingNode(node)]));
+        }
+        if (until === 'healthy' && (await isHealthy(node, spec, State.Health?.Status)))
+            return;
+        await sleep(realClock(), milliseconds(pollMs), signal);
+    }
+};
+/** Runs the compose file's health check; without one, the engine runs the image's and reports `status`. */
+const isHealthy = async ({ engine, container, name }, { settings }, status) => {
+    if (settings?.health !== undefined)
+        return (await runCommand(engine, container, settings.health)).exitCode === 0;
+    // Podman reports an empty status where Docker reports none.
+    if (!status)
+        throw new EnvironmentError(`a service waits until ${name} is healthy, but ${name} has no healthcheck`);
+    return status === 'healthy';
+};

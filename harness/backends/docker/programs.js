@@ -1,0 +1,18 @@
+/**
+ * The Perl and shell programs that run in the agent's container. Each is a file beside the code that sends it, and
+ * `npm run build` copies it beside the compiled code.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+/** Reads the source of a script. @param file its path relative to this folder */
+export const readProgram = (file) => readFileSync(join(import.meta.dirname, file), 'utf8');
+/** Concatenates Perl programs, and appends their shared functions. */
+export const readPerl = (...files) => [...files, 'system-calls.pl'].map(readProgram).join('');
+/** The argv that runs a program, with its source passed inline. */
+export const buildProgramCommand = (file, args = []) => {
+    // `sh -c` uses the argument after the script as `$0`.
+    const command = file.endsWith('.pl')
+        ? ['perl', '-e', readPerl(file)]
+        : ['sh', '-c', readProgram(file), file];
+    return [...command, ...args.map(String)];
+};

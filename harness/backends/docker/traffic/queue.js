@@ -1,0 +1,32 @@
+/**
+ * Holds, delays, reorders or corrupts packets in a netfilter queue in the node's namespace, which `queue.pl` serves. That
+ * program keeps the settings, so healing needs no state here. It exits when the last kind of shaping is cleared.
+ */
+import { buildProgramCommand } from '../programs.ts';
+import { listIpAddresses } from './places.ts';
+/** Applies one kind of shaping to exactly these links of a node, replacing its earlier links. */
+export const setQueue = (agentOf, node, points, queued) => command(agentOf, node, `set ${queued.kind} ${listParameters(queued).join(' ')} ${formatPeers(points)}`);
+export const clearQueue = (agentOf, node, kind) => command(agentOf, node, `clear ${kind}`);
+/** Reads the packet counts of a node's `queue.pl`, by direction and address. Empty if `queue.pl` is not running. */
+export const readQueueCounts = async (agentOf, node, kind) => {
+    const text = await command(agentOf, node, 'counts');
+    const lines = text.split('\n').map((line) => line.split(' '));
+    return new Map(lines.flatMap(([of, end = '', packets, touched]) => of === kind ? [[end, { packets: Number(packets), touched: Number(touched) }]] : []));
+};
+const command = (agentOf, member, text) => agentOf(member).runIn(member.pid, buildProgramCommand('traffic/queue.pl', [member.pid, text]));
+/** The three parameters of a kind of shaping, as `queue.pl` expects them. */
+const listParameters = (queued) => {
+    switch (queued.kind) {
+        case 'delay':
+            return [queued.ms, queued.jitterMs, queued.distribution];
+        case 'reorder':
+            return [queued.percent, queued.gapMs, '-'];
+        case 'corrupt':
+            return [queued.percent, '-', '-'];
+        case 'hold':
+            return ['-', '-', '-'];
+    }
+};
+const formatPeers = (points) => points
+    .flatMap(({ direction, addresses }) => listIpAddresses(addresses).map((address) => `${direction}:${address}`))
+    .join(' ');

@@ -1,0 +1,158 @@
+/**
+ * Shapes the links of a Docker cluster, in the network namespaces of its nodes. Kinds of shaping can be combined, and healed
+ * one by one. Loss and duplication are nftables rules, a rate limit is a queueing discipline, and held packets wait in a
+ * netfilter queue. Delay, reordering and corruption use netem if the kernel has it, and otherwise the queue.
+ */
+import { oneAtATime, succeeds } from '../../../base/promises.ts';
+import { deleteTables } from '../nft.ts';
+import { countBadChecksums, measureEchoes } from './echo.ts';
+import { findArrivalPoint, findDeparturePoint, groupByNode, listIpAddresses, } from './places.ts';
+import { clearQueue, readQueueCounts, setQueue } from './queue.ts';
+import { listConnections, resetConnections } from './reset.ts';
+import { deleteDuplicateTablesScript, duplicateTable, lossTable, parseCounts, renderDuplicateScript, renderLossScript, } from './rules.ts';
+import { clientsDevice, needsClientsDevice, renderShapeScript, unshapeScript, } from './shaper.ts';
+export const createNodeTraffic = (agentOf, topology) => {
+    const rules = shapeByRules(agentOf, topology);
+    const queues = shapeByQueue(agentOf, topology);
+    const disciplines = shapeByQdiscs(agentOf, topology);
+    let netem;
+    const chooseShaper = async (kind) => {
+        if (kind === 'loss' || kind === 'duplicate')
+            return rules;
+        if (kind === 'rate')
+            return disciplines;
+        if (kind === 'hold')
+            return queues;
+        netem ??= hasNetem(topology.members.map(agentOf));
+        return (await netem) ? disciplines : queues;
+    };
+    return {
+        shape: async (links, shaping) => (await chooseShaper(shaping.kind)).set(links, shaping),
+        clear: async (kind) => (await chooseShaper(kind)).clear(kind),
+        counts: (kind) => (kind === 'hold' ? queues.counts(kind) : rules.counts(kind)),
+        echo: (links, options) => measureEchoes(agentOf, topology, links, options),
+        badChecksums: () => countBadChecksums(agentOf, topology),
+        connections: (links) => listConnections(agentOf, topology, links),
+        reset: (links) => resetConnections(agentOf, topology, links),
+    };
+};
+/** Tries netem on each host, in a namespace of its own. */
+const hasNetem = (agents) => {
+    const argv = ['unshare', '-n', 'tc', 'qdisc', 'add', 'dev', 'lo', 'root', 'netem'];
+    return succeeds(Promise.all([...new Set(agents)].map((one) => one.run(argv))));
+};
+/** Runs `work` on all nodes concurrently, passing the links that are shaped at each node (possibly none). */
+const onEach = async ({ members }, places, work) => {
+    const localPoints = groupByNode(places);
+    await Promise.all(members.map((member) => work(member, localPoints.get(member) ?? [])));
+};
+const shapeByRules = (agentOf, topology) => {
+    const load = (member, script) => agentOf(member).runIn(member.pid, ['nft', '-f', '-'], script);
+    const removal = (kind) => kind === 'loss' ? deleteTables([lossTable]) : deleteDuplicateTablesScript;
+    const buildScript = (shaping, member, localPoints) => {
+        if (localPoints.length === 0)
+            return removal(shaping.kind);
+        return shaping.kind === 'loss'
+            ? renderLossScript(localPoints, shaping)
+            : renderDuplicateScript(localPoints, member, shaping.percent);
+    };
+    return {
+        set: (links, shaping) => onEach(topology, arrivalsOf(links, topology), (member, localPoints) => load(member, buildScript(shaping, member, localPoints))),
+        clear: (kind) => onEach(topology, [], (member) => load(member, removal(kind))),
+        counts: async (kind) => {
+            const listed = topology.members.map((member) => agentOf(member).runIn(member.pid, ['nft', '-j', 'list', 'ruleset']));
+            const table = kind === 'loss' ? lossTable : duplicateTable;
+            return (await Promise.all(listed)).flatMap((json) => parseCounts(json, table));
+        },
+    };
+};
+const arrivalsOf = (links, topology) => links.map((link) => findArrivalPoint(link, topology));
+/** Returns a function that serializes work per node. */
+const oneAtATimeOn = ({ members }) => {
+    const turns = new Map(members.map((member) => [member, oneAtATime()]));
+    return (member, work) => turns.get(member)(work);
+};
+const shapeByQueue = (agentOf, topology) => {
+    const inTurn = oneAtATimeOn(topology);
+    // The pairs of node and shaping kind that this process has cleared. Clearing them again is skipped, because it is slow and
+    // each partition does it several times. The first clear is never skipped: an earlier process may have left a queue.
+    const cleared = new Set();
+    const clear = (kind, member) => inTurn(member, async () => {
+        if (cleared.has(`${member.name} ${kind}`))
+            return;
+        await clearQueue(agentOf, member, kind);
+        cleared.add(`${member.name} ${kind}`);
+    });
+    const set = (queued, member, localPoints) => inTurn(member, () => {
+        cleared.delete(`${member.name} ${queued.kind}`);
+        return setQueue(agentOf, member, localPoints, queued);
+    });
+    return {
+        set: (links, queued) => onEach(topology, arrivalsOf(links, topology), (member, localPoints) => localPoints.length === 0 ? clear(queued.kind, member) : set(queued, member, localPoints)),
+        clear: (kind) => onEach(topology, [], (member) => clear(kind, member)),
+        counts: async (kind) => {
+            const counted = topology.members.map(async (member) => {
+                const counts = await readQueueCounts(agentOf, member, kind);
+                return linksAt(member, topology).flatMap(({ link, direction, addresses }) => {
+                    const found = listIpAddresses(addresses).flatMap((address) => counts.get(`${direction}:${address}`) ?? []);
+                    const sum = (what) => found.reduce((total, count) => total + count[what], 0);
+                    const total = { link, packets: sum('packets'), touched: sum('touched') };
+                    return found.length === 0 ? [] : [total];
+                });
+            });
+            return (await Promise.all(counted)).flat();
+        },
+    };
+};
+/** Every link that can be shaped at this node. */
+const linksAt = (member, topology) => {
+    const peers = topology.members.filter((peer) => peer !== member).map(({ name }) => name);
+    return [
+        ...[...peers, 'clients'].map((from) => findArrivalPoint({ from, to: member.name }, topology)),
+        findArrivalPoint({ from: member.name, to: 'clients' }, topology),
+    ];
+};
+/** Shapes links with tc qdiscs. All kinds share one qdisc tree per node, so each change rebuilds the tree from the active kinds. */
+const shapeByQdiscs = (agentOf, topology) => {
+    const inTurn = oneAtATimeOn(topology);
+    const shapings = new Map();
+    const shapesAt = (member) => {
+        const links = new Map();
+        for (const { places, shaping } of shapings.values())
+            for (const place of groupByNode(places).get(member) ?? []) {
+                const key = `${place.direction} ${place.peer}`;
+                const part = shaping.kind === 'rate' ? { rateKbitS: shaping.kbitS } : { [shaping.kind]: shaping };
+                links.set(key, { place, shape: { ...links.get(key)?.shape, ...part } });
+            }
+        return [...links.values()];
+    };
+    /** Replaces a node's qdisc tree. Packets that are queued in it are lost. */
+    const rebuild = (member) => {
+        const links = shapesAt(member);
+        const device = needsClientsDevice(links)
+            ? `ip link add ${clientsDevice} type ifb && ip link set ${clientsDevice} up && `
+            : '';
+        const command = `${unshapeScript}; ${links.length === 0 ? 'true' : `${device}tc -batch -`}`;
+        return agentOf(member).runIn(member.pid, ['sh', '-c', command], renderShapeScript(links));
+    };
+    const rebuildAt = async (places) => {
+        const members = [...groupByNode(places).keys()];
+        await Promise.all(members.map((member) => inTurn(member, () => rebuild(member))));
+    };
+    return {
+        set: (links, shaping) => {
+            const places = links.map((link) => findDeparturePoint(link, topology));
+            const before = shapings.get(shaping.kind)?.places ?? [];
+            shapings.set(shaping.kind, { places, shaping });
+            return rebuildAt([...before, ...places]);
+        },
+        clear: async (kind) => {
+            const before = shapings.get(kind)?.places;
+            shapings.delete(kind);
+            // If this process has shaped nothing, remove the trees of all nodes, because an earlier process may have left them.
+            if (before !== undefined || shapings.size === 0)
+                await rebuildAt(before ?? linksOfAll(topology));
+        },
+    };
+};
+const linksOfAll = (topology) => topology.members.flatMap((member) => linksAt(member, topology).filter(({ at }) => at === member));

@@ -1,0 +1,67 @@
+/** Clock faults under the supervisor. Each node has its own wall clock (`supervisor/skew.c`), which all its processes read. */
+import { milliseconds } from '../../base/clock.ts'
+import { EnvironmentError } from '../../base/errors.ts'
+import type { ClockReading, ClockScope, Clocks, Skew } from '../../plugin/capabilities/clocks.ts'
+import { type ActiveSkew, sumSkewsMs } from '../shared/simulated/skews.ts'
+import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
+
+const NO_SKEW = {
+  jump: { kind: 'jump', ms: 0 },
+  drift: { kind: 'drift', ppm: 0 },
+  strobe: { kind: 'strobe', ms: 0, periodMs: 0 },
+} as const
+
+/** @throws EnvironmentError if a skew is meant for other clocks than the supervisor has */
+export const requireWholeWallClock = (scope: ClockScope): void => {
+  if (scope.monotonic || scope.process !== undefined)
+    throw new EnvironmentError(
+      '--cluster lockstep skews only the wall clock of a whole node; leave `monotonic` and `process` out of the plan',
+    )
+}
+
+/** @param ask asks the tested system for its time; omit it if the system cannot report it */
+export const createLockstepClocks = (
+  nodes: SupervisedNodes,
+  ask: Clocks['ask'] = async () => undefined,
+): Clocks => {
+  const { supervisor, clock, processes } = nodes
+  const active = nodes.names.map(() => new Map<Skew['kind'], ActiveSkew>())
+  const toNs = (ms: number): number => Math.round(milliseconds(ms))
+
+  const install = (index: number, skew: Skew): void => {
+    if (skew.kind === 'jump') supervisor.setClockOffset(index, toNs(skew.ms))
+    else if (skew.kind === 'drift')
+      supervisor.send('drift', [index, Math.round((skew.ppm / 1e6) * 2 ** 32)])
+    else supervisor.send('strobe', [index, toNs(skew.ms), toNs(skew.periodMs)])
+  }
+  const clear = (kind: Skew['kind']): void => {
+    for (const [index, skews] of active.entries())
+      if (skews.delete(kind)) install(index, NO_SKEW[kind])
+  }
+  const read = async (name: string): Promise<readonly ClockReading[]> => {
+    const index = findNodeIndex(nodes, name)
+    const { pid } = await processes.state(name)
+    if (pid === undefined) return []
+    const [offsetNs] = await supervisor.ask('read-clock', [index])
+    const skews = active[index]!
+    const wantedMs = sumSkewsMs(skews.values(), clock.now())
+    return [{ pid, process: name, offsetMs: offsetNs / 1e6, wantedMs, isSkewed: skews.size > 0 }]
+  }
+
+  return {
+    set: async (names, skew, scope = {}) => {
+      requireWholeWallClock(scope)
+      clear(skew.kind)
+      // The supervisor counts the periods of a strobe from the start of the run.
+      const since = skew.kind === 'strobe' ? 0 : clock.now()
+      for (const index of names.map((name) => findNodeIndex(nodes, name))) {
+        active[index]!.set(skew.kind, { skew, since })
+        install(index, skew)
+      }
+    },
+    clear: async (kind) => clear(kind),
+    read: async (names) =>
+      Object.fromEntries(await Promise.all(names.map(async (name) => [name, await read(name)]))),
+    ask,
+  }
+}

@@ -1,0 +1,137 @@
+/** Disk faults under the supervisor, which sees each write, sync and rename in a node's data folder (`supervisor/disk.c`). */
+import { getSystemErrorName } from 'node:util'
+import { EnvironmentError } from '../../base/errors.ts'
+import type { DiskAnswer, Disks, PowerLoss } from '../../plugin/capabilities/disks.ts'
+import type { Random } from '../../plugin/random.ts'
+import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
+import { encodeStrings } from './supervisor.ts'
+
+const PROBE_BYTES = 4096
+/** The rate that a disk without a limit reports. */
+const UNLIMITED_BYTES_PER_S = 1e9
+const MUST_WAIT = -1
+
+const refuseFiles = async (): Promise<never> => {
+  throw new EnvironmentError('--cluster lockstep cannot change the files of a node from outside')
+}
+
+type Condition = 'disk-stall' | 'disk-fill' | 'disk-fail' | 'disk-rate'
+
+export class LockstepDisks implements Disks {
+  /** For each node, the conditions that make its disk return errors now. */
+  private readonly errors: readonly Set<Condition>[]
+  /** For each node, when the last such condition ended. */
+  private readonly errorsEndedAt: number[] = []
+
+  /**
+   * Create it before any job has run.
+   * @param locateData returns a node's data folder as a path in the sandbox, without symbolic links
+   * @param random decides what each power failure loses
+   */
+  constructor(
+    private readonly nodes: SupervisedNodes,
+    locateData: (node: string) => string,
+    private readonly random: Random,
+  ) {
+    this.errors = nodes.names.map(() => new Set())
+    for (const [index, name] of nodes.names.entries())
+      nodes.supervisor.send('disk', [index], encodeStrings([locateData(name)]))
+  }
+
+  readonly list = refuseFiles
+  readonly read = refuseFiles
+  readonly write = refuseFiles
+  readonly truncate = refuseFiles
+  readonly snapshot = refuseFiles
+  readonly restore = refuseFiles
+  readonly changes = refuseFiles
+
+  async damaged(): Promise<readonly string[]> {
+    return []
+  }
+
+  /** Makes all changes durable. Call it when you wipe a data folder, or a power failure would bring old files back. */
+  writeBack(names: readonly string[]): void {
+    for (const name of names) this.nodes.supervisor.send('write-back', [this.find(name)])
+  }
+
+  /** Whether a node's disk has been full or failing since this time. A correct program may exit then. */
+  hasFailedSince(name: string, ns: number): boolean {
+    const index = this.find(name)
+    return this.errors[index]!.size > 0 || (this.errorsEndedAt[index] ?? -1) > ns
+  }
+
+  async probe(name: string): Promise<DiskAnswer> {
+    const [error] = await this.nodes.supervisor.ask('disk-probe', [this.find(name), PROBE_BYTES])
+    if (error === 0) return 'written'
+    return error === MUST_WAIT ? 'waits' : getSystemErrorName(-error)
+  }
+
+  loseUnsynced(names: readonly string[]): Promise<readonly PowerLoss[]> {
+    return Promise.all(names.map((name) => this.cutPower(name)))
+  }
+
+  async fail(names: readonly string[]): Promise<void> {
+    this.set('disk-fail', names, 1)
+  }
+
+  async repair(names: readonly string[]): Promise<void> {
+    await this.loseUnsynced(names)
+    this.set('disk-fail', names, 0)
+  }
+
+  async stall(names: readonly string[]): Promise<void> {
+    this.set('disk-stall', names, 1)
+  }
+
+  async release(): Promise<void> {
+    this.set('disk-stall', this.nodes.names, 0)
+  }
+
+  async fill(names: readonly string[]): Promise<void> {
+    this.set('disk-fill', names, 1)
+  }
+
+  async empty(): Promise<void> {
+    this.set('disk-fill', this.nodes.names, 0)
+  }
+
+  async throttle(names: readonly string[], bytesPerSecond: number): Promise<void> {
+    this.set('disk-rate', names, bytesPerSecond)
+  }
+
+  async unthrottle(): Promise<void> {
+    this.set('disk-rate', this.nodes.names, 0)
+  }
+
+  async writeRate(name: string, bytes: number): Promise<number> {
+    const [, ns] = await this.nodes.supervisor.ask('disk-probe', [this.find(name), bytes])
+    return ns === 0 ? UNLIMITED_BYTES_PER_S : (bytes * 1e9) / ns
+  }
+
+  private find(name: string): number {
+    return findNodeIndex(this.nodes, name)
+  }
+
+  private set(condition: Condition, names: readonly string[], value: number): void {
+    for (const index of names.map((name) => this.find(name))) {
+      this.nodes.supervisor.send(condition, [index, value])
+      if (condition !== 'disk-fill' && condition !== 'disk-fail') continue
+      if (value !== 0) this.errors[index]!.add(condition)
+      else if (this.errors[index]!.delete(condition))
+        this.errorsEndedAt[index] = this.nodes.clock.now()
+    }
+  }
+
+  private async cutPower(node: string): Promise<PowerLoss> {
+    const { supervisor } = this.nodes
+    const [[filesBack, bytesBack], [isLost, isKept]] = await Promise.all([
+      supervisor.ask('cut-power', [this.find(node), this.random.int(0, 2 ** 31 - 1)]),
+      supervisor.ask('test-power', [this.find(node)]),
+    ])
+    // Another fault has started the node again. Undoing writes under a running process would corrupt its files.
+    if (filesBack < 0)
+      return { node, lostUnsynced: false, keptSynced: true, filesBack: 0, bytesBack: 0 }
+    return { node, lostUnsynced: isLost === 1, keptSynced: isKept === 1, filesBack, bytesBack }
+  }
+}

@@ -1,0 +1,151 @@
+/** `--cluster lockstep`: the clock of a run whose nodes run under the supervisor, and the check whether this host can do that. */
+import { dirname } from 'node:path'
+import { seconds } from '../../base/clock.ts'
+import { EnvironmentError, messageOf } from '../../base/errors.ts'
+import { whyNotLinuxOnX64 } from '../../base/platform.ts'
+import type {
+  ClusterRequest,
+  ContactMonitor,
+  Environment,
+  RunningCluster,
+  SupportCheck,
+} from '../cluster.ts'
+import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
+import { ensureSupervisor } from './build.ts'
+import type { LockstepControls } from './controls.ts'
+import { encodeStrings, Supervisor } from './supervisor.ts'
+
+/** The virtual time that a run may take beyond its time limit, to start and to recover. */
+const OVERTIME_S = 1800
+/** The supervisor has 254 addresses, and a real system also needs some for its helpers and its clients. */
+const MAX_NODES = 200
+/** A virtual second with more events would take minutes. */
+const MAX_EVENTS_PER_SECOND = 2_000_000
+
+export interface LockstepRun {
+  readonly seed: number
+  readonly timeLimitS: number
+  /** The backend to recommend for what the supervisor cannot run. */
+  readonly fallback: 'programs' | 'vm'
+  readonly controls: LockstepControls
+}
+
+/** What a cluster on virtual time gets from its environment. */
+export interface Lockstep {
+  readonly clock: Scheduler
+  readonly supervisor: Supervisor
+  /** Its `lost` aborts after `giveUp`. */
+  readonly contact: ContactMonitor
+  /** Ends the run without a verdict. @param reason a sentence about what the supervisor cannot run */
+  giveUp(reason: string): void
+  /** The listener gets a new seed when the run branches. The cluster should draw its delays from that seed from then on. */
+  onBranch(listener: (seed: number) => void): void
+}
+
+/**
+ * Builds and starts a supervisor, and returns the environment that runs on its clock. The cluster's `down` must close the
+ * supervisor.
+ * @throws EnvironmentError if this host cannot run the supervisor
+ */
+export const lockstepEnvironment = async (
+  { seed, timeLimitS, fallback, controls }: LockstepRun,
+  createCluster: (lockstep: Lockstep, request: ClusterRequest) => RunningCluster,
+): Promise<Environment> => {
+  const obstacle = await whyNoLockstep()
+  if (obstacle !== undefined)
+    throw new EnvironmentError(`--cluster lockstep ${obstacle}; use --cluster ${fallback}`)
+  const executable = await ensureSupervisor()
+  const clock = new Scheduler(seconds(timeLimitS + OVERTIME_S), MAX_EVENTS_PER_SECOND)
+  const loss = new AbortController()
+  const contact = { lost: loss.signal, watch: () => () => {}, confirm: async () => {} }
+  const giveUp = (reason: string): void => {
+    // The other nodes would probably get stuck, too, and each would use up the watchdog's limit.
+    clock.companion = undefined
+    loss.abort(new EnvironmentError(`${reason}; use --cluster ${fallback}`, 'unsupported'))
+  }
+  return {
+    clock,
+    drive: (work) =>
+      clock.run(work).catch((error: unknown) => {
+        // In real time the system would merely be slow, so a storm proves nothing here.
+        if (error instanceof EventStorm) giveUp(`the nodes caused ${error.message}`)
+        throw loss.signal.reason ?? error
+      }),
+    up: async (request) => {
+      if (request.nodes > MAX_NODES) {
+        const message = `--cluster lockstep runs at most ${MAX_NODES} nodes; use --cluster ${fallback}`
+        throw new EnvironmentError(message, 'unsupported')
+      }
+      const { traceFile, branch, stop } = controls
+      const options = { executable, seed, traceFile }
+      const supervisor = await clock.standStill(Supervisor.start(clock, options))
+      const { signal } = request
+      if (signal.aborted) supervisor.limitTurns(signal.reason)
+      else signal.addEventListener('abort', () => supervisor.limitTurns(signal.reason))
+      const onBranch = (listener: (seed: number) => void): void =>
+        void (branch && clock.at(branch.atNs, () => listener(branch.seed)))
+      onBranch((other) => supervisor.reseed(other))
+      const cluster = createCluster({ clock, supervisor, contact, giveUp, onBranch }, request)
+      const visit = async (): Promise<void> => {
+        const nodes = await supervisor.release()
+        await stop?.visit({ nodes, saveLogs: (folder) => cluster.saveLogs(folder) })
+        signal.throwIfAborted()
+      }
+      if (stop) clock.at(stop.atNs, () => clock.standStill(visit().catch((why) => loss.abort(why))))
+      return cluster
+    },
+  }
+}
+
+let obstacle: Promise<string | undefined> | undefined
+
+/** Runs a trial job, once per process. Returns why that fails, as a sentence without its subject, or else undefined. */
+export const whyNoLockstep = (): Promise<string | undefined> => {
+  obstacle ??= Promise.resolve(whyNotLinuxOnX64()).then(
+    (why) =>
+      why ?? runTrialJob('sandbox').catch((error) => `does not work here (${messageOf(error)})`),
+  )
+  return obstacle
+}
+
+let serverObstacle: Promise<string | undefined> | undefined
+
+/** The same for real systems. Their trial job runs on a machine, which needs an overlay mount and more namespaces. */
+export const whyNoLockstepServers = (): Promise<string | undefined> => {
+  serverObstacle ??= whyNoLockstep().then(
+    (why) =>
+      why ??
+      runTrialJob('machine').catch((error) => `cannot run real systems here (${messageOf(error)})`),
+  )
+  return serverObstacle
+}
+
+const runTrialJob = async (place: 'sandbox' | 'machine'): Promise<undefined> => {
+  const clock = new Scheduler(seconds(1))
+  const executable = await ensureSupervisor()
+  const supervisor = await Supervisor.start(clock, { executable, seed: 0 })
+  // The supervisor's folder stands in for an image, because both are in the cache.
+  if (place === 'machine')
+    supervisor.send('machine', [0], encodeStrings(['trial', dirname(executable)]))
+  let errors = ''
+  const exit = new Promise((onExit) => {
+    const onOutput = (_: number, bytes: Buffer) => (errors += bytes)
+    const job = { node: 0, argv: ['/missing'], env: {}, folder: '/' }
+    const onStuck = (reason: string) => (errors += `a job ${reason}`)
+    supervisor.startJob(job, { onOutput, onStuck, onExit })
+  })
+  // The sandbox is empty. So a job that gets as far as `execve` exits with the code of a missing command.
+  const code = await clock.run(exit).finally(() => supervisor.close())
+  if (code !== 127) throw new Error(errors.trim() || 'a job cannot be traced')
+}
+
+/** The line of `schism doctor`. */
+export const checkLockstep = async (): Promise<SupportCheck> => {
+  const why = await whyNoLockstep()
+  const limited = (says: string): SupportCheck => ({ name: 'lockstep', state: 'limited', says })
+  if (why !== undefined) return limited(`${why}; programs run in real time`)
+  const whyNoServers = await whyNoLockstepServers()
+  return whyNoServers === undefined
+    ? { name: 'lockstep', state: 'ok', says: 'programs and real systems run on virtual time' }
+    : limited(`runs programs on virtual time, but ${whyNoServers}; use --cluster vm for those`)
+}

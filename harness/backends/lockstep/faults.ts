@@ -1,0 +1,48 @@
+/** The capabilities that the supervisor gives to any cluster: clocks, disks and breakpoints. */
+
+import { random } from '../../base/random.ts'
+import type { Ability } from '../../plugin/capabilities/abilities.ts'
+import type { Breakpoints } from '../../plugin/capabilities/breakpoints.ts'
+import type { Clocks } from '../../plugin/capabilities/clocks.ts'
+import type { ClusterRequest } from '../cluster.ts'
+import { createLockstepBreakpoints } from './breakpoints.ts'
+import { createLockstepClocks } from './clocks.ts'
+import { LockstepDisks } from './disks.ts'
+import type { SupervisedNodes } from './nodes.ts'
+
+const DISK_ABILITIES: readonly Ability[] = ['volume', 'disk-rate', 'breakpoint']
+
+export const supervisedAbilities: readonly Ability[] = ['clock', ...DISK_ABILITIES]
+
+export interface SupervisedFaultOptions extends Pick<ClusterRequest, 'needs'> {
+  readonly seed: number
+  /** Returns a node's data folder as a path in the sandbox, without symbolic links. */
+  locateData(node: string): string
+  /** Asks the tested system for its time; omit it if the system cannot report it. */
+  readonly askTime?: Clocks['ask']
+}
+
+export interface SupervisedFaults {
+  readonly clocks: Clocks
+  readonly disks?: LockstepDisks
+  readonly breakpoints?: Breakpoints
+}
+
+/**
+ * Call it before any job has run. The cluster must call `disks.writeBack` when it wipes a node, and must not report the exit
+ * that follows `JobListener.onCrash`. Disks and breakpoints are absent unless a fault needs them, because they slow writes down.
+ */
+export const createSupervisedFaults = (
+  nodes: SupervisedNodes,
+  { needs = {}, seed, locateData, askTime }: SupervisedFaultOptions,
+): SupervisedFaults => {
+  const clocks = createLockstepClocks(nodes, askTime)
+  const needed = Object.values(needs).flat()
+  if (!needed.some((ability) => DISK_ABILITIES.includes(ability))) return { clocks }
+  const chance = random(seed).fork('power')
+  return {
+    clocks,
+    disks: new LockstepDisks(nodes, locateData, chance),
+    breakpoints: createLockstepBreakpoints(nodes, chance),
+  }
+}

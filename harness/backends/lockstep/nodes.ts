@@ -1,0 +1,19 @@
+/** What the fault capabilities know about the nodes of a cluster under the supervisor. */
+import type { Clock } from '../../base/clock.ts'
+import { EnvironmentError } from '../../base/errors.ts'
+import type { Processes } from '../../plugin/capabilities/processes.ts'
+import type { Supervisor } from './supervisor.ts'
+
+export interface SupervisedNodes {
+  readonly supervisor: Supervisor
+  readonly clock: Clock
+  /** The jobs of a node must start with the index of its name as their `node`. */
+  readonly names: readonly string[]
+  readonly processes: Pick<Processes, 'state'>
+}
+
+/** @throws EnvironmentError if there is no such node */
+export const findNodeIndex = ({ names }: SupervisedNodes, name: string): number => {
+  if (!names.includes(name)) throw new EnvironmentError(`no node is called ${name}`)
+  return names.indexOf(name)
+}

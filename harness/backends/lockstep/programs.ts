@@ -1,0 +1,173 @@
+/** Runs the nodes of a Maelstrom program under the supervisor, on virtual time. */
+import { StringDecoder } from 'node:string_decoder'
+import type { Clock } from '../../base/clock.ts'
+import type { Processes } from '../../plugin/capabilities/processes.ts'
+import type { ClusterRequest, ContactMonitor, Environment, RunningCluster } from '../cluster.ts'
+import type { ProgramHost, ProgramListener, ProgramProcess } from '../shared/maelstrom/host.ts'
+import { explainMissingCommand } from '../shared/maelstrom/interpreter.ts'
+import { createProgramCluster, type ProgramRun } from '../shared/maelstrom/processes.ts'
+import { SDK_VARIABLE } from '../shared/node/sdk-writer.ts'
+import type { LockstepControls } from './controls.ts'
+import type { LockstepDisks } from './disks.ts'
+import { type Lockstep, lockstepEnvironment } from './environment.ts'
+import { createSupervisedFaults } from './faults.ts'
+import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'
+import { blamesSandbox } from './sandbox-crashes.ts'
+
+/**
+ * A message reaches a node this long after its delivery, as through a real pipe. Without a delay, two nodes that answer each
+ * other for ever would exchange a hundred thousand messages per virtual second.
+ */
+const INPUT_DELAY_NS = 100_000
+
+/** @throws EnvironmentError if this host cannot run the supervisor */
+export const lockstepProgramEnvironment = (
+  program: ProgramRun,
+  timeLimitS: number,
+  controls: LockstepControls,
+): Promise<Environment> =>
+  lockstepEnvironment(
+    { seed: program.seed, timeLimitS, fallback: 'programs', controls },
+    (lockstep, request) => createCluster(program, lockstep, request),
+  )
+
+const locateInSandbox = (node: string): string => `${DATA_FOLDER}/${node}`
+
+/** The file is outside the node's data folder, so that disk faults do not affect it. */
+const locateSdkFile = (node: string): string => `/tmp/${node}.assertions.jsonl`
+
+const createCluster = (
+  program: ProgramRun,
+  lockstep: Lockstep,
+  request: ClusterRequest,
+): RunningCluster => {
+  const names = request.system.members(request.nodes).map(({ name }) => name)
+  const state: Processes['state'] = (name) => processes.state(name)
+  const faults = createSupervisedFaults(
+    { ...lockstep, names, processes: { state } },
+    { ...request, seed: program.seed, locateData: locateInSandbox },
+  )
+  const sandbox = planProgramSandbox(program.argv)
+  const host = new LockstepHost(
+    lockstep,
+    sandbox,
+    program.argv[0]!,
+    names,
+    faults.disks,
+    request.hasAssertions === true && sandbox.hasSdk,
+  )
+  const cluster = createProgramCluster(program, request, host)
+  const processes = cluster.processes!
+  const wipe: Processes['wipe'] = (wiped) => {
+    faults.disks?.writeBack(wiped)
+    return processes.wipe(wiped)
+  }
+  return { ...cluster, ...faults, processes: { ...processes, wipe } }
+}
+
+class LockstepHost implements ProgramHost {
+  readonly clock: Clock
+  readonly contact: ContactMonitor
+  readonly facts: ProgramHost['facts']
+  readonly giveUp = (reason: string): void => this.lockstep.giveUp(reason)
+  readonly blamesSandbox = (message: string): boolean =>
+    blamesSandbox(
+      message,
+      Object.keys(process.env).filter((name) => !(name in this.sandbox.env)),
+    )
+  readonly sandboxHint =
+    'on virtual time, a program has no network, a private /tmp, few environment variables and no relative paths out of its project; ' +
+    'if it needs more, use --cluster programs'
+
+  constructor(
+    private readonly lockstep: Lockstep,
+    private readonly sandbox: ProgramSandbox,
+    /** The first word of the command, as the user has written it. */
+    private readonly command: string,
+    private readonly names: readonly string[],
+    private readonly disks: LockstepDisks | undefined,
+    private readonly hasAssertions: boolean,
+  ) {
+    this.clock = lockstep.clock
+    this.contact = lockstep.contact
+    this.facts = {
+      cluster: 'made of processes on virtual time',
+      'variables passed to the program': sandbox.passedVariables.join(', ') || 'none',
+    }
+    for (const [source, target] of sandbox.mounts) lockstep.supervisor.bind(source, target)
+  }
+
+  setAlarm(ns: number, callback: () => void): () => void {
+    return this.clock.after(ns, callback)
+  }
+
+  onBranch(listener: (seed: number) => void): void {
+    this.lockstep.onBranch(listener)
+  }
+
+  locateData(node: string): string {
+    return this.lockstep.supervisor.toHostPath(locateInSandbox(node))
+  }
+
+  locateAssertions(node: string): string {
+    return this.lockstep.supervisor.toHostPath(locateSdkFile(node))
+  }
+
+  start(node: string, listener: ProgramListener): ProgramProcess {
+    const { argv, env, folder } = this.sandbox
+    const decoders = { 1: new StringDecoder(), 2: new StringDecoder() }
+    const owner = { name: node, folder: locateInSandbox(node) }
+    const startedAt = this.clock.now()
+    let isPlanned = false
+    const onErrorOutput = (text: string): void =>
+      // The supervisor prints this line in place of the program.
+      text === `cannot run ${argv[0]}: No such file or directory\n`
+        ? listener.onStartFailure(explainMissingCommand(this.command))
+        : listener.onErrorOutput(text)
+    const job = this.lockstep.supervisor.startJob(
+      {
+        node: this.names.indexOf(node),
+        argv,
+        env: {
+          ...env,
+          SCHISM_DATA: owner.folder,
+          ...(this.hasAssertions && { [SDK_VARIABLE]: locateSdkFile(node) }),
+        },
+        folder,
+        owner,
+      },
+      {
+        onOutput: (fd, bytes) =>
+          (fd === 1 ? listener.onOutput : onErrorOutput)(decoders[fd].write(bytes)),
+        onStuck: (reason) => this.lockstep.giveUp(`${node} ${reason}`),
+        onCrash: () => {
+          isPlanned = true
+        },
+        onExit: (code, signal) => {
+          const hadDiskErrors = this.disks?.hasFailedSince(node, startedAt) ?? false
+          listener.onExit({ code, signal, isOutOfMemory: false, isPlanned, hadDiskErrors })
+        },
+      },
+    )
+    let isPaused = false
+    const setPaused = (value: boolean): void => {
+      isPaused = value
+      job.setPaused(value)
+    }
+    return {
+      // The real IDs are those of a namespace. Evidence only needs a number that changes with each start.
+      pid: job.id,
+      countUnreadBytes: () => job.backlogBytes,
+      write: (text) => this.clock.after(INPUT_DELAY_NS, () => job.write(Buffer.from(text))),
+      terminate: () => job.signal('SIGTERM'),
+      kill: () => job.signal('SIGKILL'),
+      pause: () => setPaused(true),
+      resume: () => setPaused(false),
+      isPaused: async () => isPaused,
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.lockstep.supervisor.close()
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * Runs can be identical and still wrong: a server that misses its wake-ups answers after a timeout, in each run alike. So each
+ * built-in system gets the same faults on virtual time and in containers, and must behave alike in both.
+ * @module-tag nightly
+ */
+import { spawn } from 'node:child_process'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
+import { loadPlugIn } from '../../../base/catalog.ts'
+import { pathInPackage } from '../../../base/version.ts'
+import { LOCKSTEP_SYSTEMS } from './support.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'schism-agreement-'))
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+const planFile = join(folder, 'plan.json')
+const kill = { at: 3, for: 1, fault: 'kill', plan: { targets: 'all' } }
+writeFileSync(planFile, JSON.stringify({ episodes: [kill] }))
+
+interface Event {
+  readonly time: number
+  readonly type: string
+  readonly process: number | 'nemesis'
+}
+
+const startTest = async (system: string, cluster: string, seed: number) => {
+  const store = mkdtempSync(join(folder, 'store-'))
+  const size = system === 'etcd' ? ['--nodes', '3'] : []
+  // A library in workers has only one workload.
+  const { clients } = (await loadPlugIn('systems', system))!
+  const workload = clients.set === undefined ? [] : ['-w', 'set']
+  const words = `test ${system} --rate 20 --time-limit 8 --seed ${seed} --cluster ${cluster}`
+  const argv = [...words.split(' '), ...size, ...workload, '--plan', planFile, '--store', store]
+  const { all, exitCode } = await execa('node', [pathInPackage('bin/schism.mjs'), ...argv], {
+    all: true,
+    reject: false,
+  })
+  return { seed, all, exitCode, run: join(store, 'latest') }
+}
+
+const readRun = ({ seed, all, exitCode, run }: Awaited<ReturnType<typeof startTest>>) => {
+  expect(exitCode, all).toBe(0)
+  const read = (file: string): string => readFileSync(join(run, file), 'utf8')
+  const verdict = JSON.parse(read('verdict.json'))
+  const logs = readdirSync(join(run, 'logs')).map((name) => read(`logs/${name}`))
+  const { stats } = verdict.checkers.availability
+  return { seed, history: read('history.jsonl'), logs, stats }
+}
+
+/**
+ * Go's garbage collector can spin until another thread ends its sweep. Such a run has no verdict, and a hunt drops it. So the
+ * next seed gets one try.
+ */
+const runOnVirtualTime = async (system: string, seed: number) => {
+  const first = await startTest(system, 'lockstep', seed)
+  const hasSpun = first.exitCode === 2 && first.all.includes('without a system call')
+  return readRun(hasSpun ? await startTest(system, 'lockstep', seed + 1) : first)
+}
+
+/** The latencies of all successful operations in ms, in ascending order. */
+const listLatencies = (history: string): readonly number[] => {
+  const invoked = new Map<Event['process'], number>()
+  return history
+    .trimEnd()
+    .split('\n')
+    .flatMap((line) => {
+      const { time, type, process } = JSON.parse(line) as Event
+      if (type === 'invoke') invoked.set(process, time)
+      return type === 'ok' ? (time - invoked.get(process)!) / 1e6 : []
+    })
+    .toSorted((a, b) => a - b)
+}
+
+const summarize = ({ history, stats }: ReturnType<typeof readRun>) => {
+  const latencies = listLatencies(history)
+  return {
+    medianMs: latencies[Math.floor(latencies.length / 2)]!,
+    answeredBefore: stats['answered.before'] as number,
+    outageMs: stats['gapMs.after'] as number,
+  }
+}
+
+/** Starts one more process that computes until the test ends. */
+const addHostLoad = (): void => {
+  const spinner = spawn('sh', ['-c', `while kill -0 ${process.pid}; do :; done`])
+  onTestFinished(() => void spinner.kill())
+}
+
+describe.each(LOCKSTEP_SYSTEMS)('%s', (system) => {
+  test('answers and recovers on virtual time as it does in containers', async () => {
+    const virtual = summarize(await runOnVirtualTime(system, 2))
+    const real = summarize(readRun(await startTest(system, 'docker', 2)))
+    // A busy host only slows the containers, and computing takes no virtual time. So the bounds have one side.
+    expect(virtual.answeredBefore).toBeGreaterThanOrEqual(real.answeredBefore - 0.05)
+    expect(virtual.medianMs).toBeLessThan(2 * real.medianMs + 1)
+    expect(virtual.outageMs).toBeLessThan(2 * real.outageMs + 3000)
+  })
+
+  test('gives the same bytes under any load, but not for another seed', async () => {
+    const first = await runOnVirtualTime(system, 2)
+    expect((await runOnVirtualTime(system, 4)).history).not.toBe(first.history)
+    for (let again = 0; again < 4; again++) {
+      if (again % 2 === 1) addHostLoad()
+      expect(readRun(await startTest(system, 'lockstep', first.seed))).toEqual(first)
+    }
+  })
+})

@@ -1,0 +1,119 @@
+/** Starts the job that runs a system's clients (`guest.ts`), and stands in for them outside. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
+import { serialize } from 'node:v8'
+import { defined } from '../../../../results/defined.ts'
+import { BrokenClient } from '../../../base/errors.ts'
+import type { Clients, OpenClient, Session, SetupRequest } from '../../../plugin/client.ts'
+import type { DataType } from '../../../plugin/data-types.ts'
+import type { Lockstep } from '../environment.ts'
+import { FIXED_VARIABLES, listHostFolders } from '../program-sandbox.ts'
+import { encodeStrings } from '../supervisor.ts'
+import type { ClientNews, GuestMethods, HostMethods, Layout } from './guest.ts'
+import { NodeLog } from './log.ts'
+import { Rpc } from './rpc.ts'
+
+const PROGRAM = '/schism/clients.mjs'
+const QUOTED_LINES = 12
+/** Each line of `Rpc` is a serialized object, so it starts with these characters. */
+const CALL_PREFIX = serialize({}).toString('base64', 0, 3)
+const NODE_FLAGS = [
+  // Without helper threads, Node makes fewer system calls, each of which costs a stop.
+  '--single-threaded',
+  // The HTTP parser of undici is WebAssembly. Optimizing it takes longer than parsing all responses of a run.
+  '--no-wasm-dynamic-tiering',
+  '--no-wasm-tier-up',
+]
+
+/** Where `installNpmPackages` looks when the clients call it. */
+const DRIVERS = `${FIXED_VARIABLES.HOME}/.cache/schism/npm`
+
+export interface ClientProgram {
+  /** The bundle of the system's clients. */
+  readonly code: string
+  /** The folders in which the system's drivers are installed. */
+  readonly drivers: readonly string[]
+}
+
+export class GuestClients {
+  readonly rpc: Rpc<GuestMethods>
+  readonly log: NodeLog
+  private opened = 0
+  /** Whether the last output was the unfinished part of a long call. */
+  private isInCall = false
+  private readonly sessions = new WeakMap<Session, number>()
+  private readonly news = new Map<number, ClientNews>()
+
+  constructor(
+    { supervisor, clock, giveUp }: Lockstep,
+    program: ClientProgram,
+    layout: Layout,
+    methods: Omit<HostMethods, 'news'>,
+  ) {
+    const node = layout.nodes.length + layout.helpers.length
+    mkdirSync(supervisor.toHostPath(dirname(PROGRAM)), { recursive: true })
+    writeFileSync(supervisor.toHostPath(PROGRAM), program.code)
+    for (const folder of program.drivers) supervisor.bind(folder, `${DRIVERS}/${basename(folder)}`)
+    for (const folder of listHostFolders([process.execPath])) supervisor.bind(folder, folder)
+    supervisor.send('machine', [node], encodeStrings(['clients', '']))
+    this.log = new NodeLog(clock)
+    const argv = [process.execPath, ...NODE_FLAGS, PROGRAM, JSON.stringify(layout)]
+    const job = supervisor.startJob(
+      { node, argv, env: FIXED_VARIABLES, folder: '/' },
+      {
+        onOutput: (fd, bytes) => this.receive(fd, bytes),
+        onStuck: (reason) => giveUp(`a client ${reason}`),
+        onExit: (code, signal) => {
+          const output = this.log.readLast(QUOTED_LINES).join('; ')
+          this.rpc.fail(new BrokenClient(`the clients ended with ${signal ?? code}: ${output}`))
+        },
+      },
+    )
+    const news: HostMethods['news'] = (latest) => void this.news.set(latest.client, latest)
+    this.rpc = new Rpc({ ...methods, news }, (line) => job.write(Buffer.from(line)))
+  }
+
+  /** Returns stand-ins for the clients of a system. */
+  replace(clients: Clients): Clients {
+    const types = Object.keys(clients) as DataType[]
+    return Object.fromEntries(types.map((type) => [type, this.createOpener(type)]))
+  }
+
+  /** A stand-in for the system's `setUp`. */
+  setUp({ contexts, ...request }: SetupRequest, signal: AbortSignal) {
+    const nodes = contexts.map(({ node, options }) => ({ node: node.name, options }))
+    return this.rpc.call('setUp', { ...request, nodes }, signal)
+  }
+
+  /** A driver's logger may print to the standard output, which also carries the calls. The supervisor reports each write by itself. */
+  private receive(fd: 1 | 2, bytes: Buffer): void {
+    const text = bytes.toString('latin1')
+    if (fd === 1 && (this.isInCall || text.startsWith(CALL_PREFIX))) {
+      this.isInCall = !text.endsWith('\n')
+      this.rpc.receive(text)
+    } else this.log.add(fd, bytes)
+  }
+
+  private createOpener(type: DataType): OpenClient {
+    return async ({ node, options, timeoutMs, session, setup }) => {
+      const client = ++this.opened
+      if (session !== undefined && !this.sessions.has(session)) this.sessions.set(session, client)
+      const { safe, hasServedBy, hasSent } = await this.rpc.call('open', {
+        client,
+        type,
+        node: node.name,
+        options,
+        timeoutMs,
+        setup,
+        session: session && this.sessions.get(session),
+      })
+      return {
+        invoke: (call, signal) => this.rpc.call('invoke', [client, call], signal),
+        close: () => this.rpc.call('close', client),
+        ...defined({ safe }),
+        ...(hasServedBy && { servedBy: () => this.news.get(client)?.servedBy }),
+        ...(hasSent && { sent: () => this.news.get(client)?.sent ?? [] }),
+      }
+    }
+  }
+}

@@ -1,0 +1,210 @@
+/** Assembles a cluster of real servers under the supervisor, with its capabilities. */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Observation } from '../../../../checkers/shared/fault-events.ts'
+import { defined } from '../../../../results/defined.ts'
+import { milliseconds, sleep } from '../../../base/clock.ts'
+import type { ReportedClock } from '../../../plugin/capabilities/clocks.ts'
+import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
+import type { Processes } from '../../../plugin/capabilities/processes.ts'
+import { CLIENTS } from '../../../plugin/capabilities/traffic.ts'
+import { type ClusterRequest, findNode, type RunningCluster } from '../../cluster.ts'
+import { AssertionLog } from '../../shared/assertions/log.ts'
+import { readSdkFile, SDK_FILE } from '../../shared/assertions/sdk-records.ts'
+import { awaitReady } from '../../shared/ready.ts'
+import type { Lockstep } from '../environment.ts'
+import { createSupervisedFaults, type SupervisedFaults } from '../faults.ts'
+import { findSignalNumber } from '../supervisor.ts'
+import { type ClientProgram, GuestClients } from './clients.ts'
+import { toClusterNode } from './guest.ts'
+import { Links } from './links.ts'
+import { START } from './log.ts'
+import { createMachine, type Machine, type MachinePlan } from './machine.ts'
+import { ServerNode } from './node.ts'
+import { startInOrder } from './start-order.ts'
+
+export interface ClusterPlan {
+  /** The system's nodes, followed by its helpers. */
+  readonly machines: readonly MachinePlan[]
+  readonly program: ClientProgram
+  readonly seed: number
+}
+
+/** How long a system may take to report its clock. */
+const ASK_MS = 1000
+
+export const createServerCluster = (
+  lockstep: Lockstep,
+  request: ClusterRequest,
+  plan: ClusterPlan,
+): RunningCluster => new ServerCluster(lockstep, request, plan).describeWithAssertions()
+
+class ServerCluster {
+  private readonly all: readonly ServerNode[]
+  private readonly nodes: readonly ServerNode[]
+  private readonly helpers: readonly ServerNode[]
+  private readonly clients: GuestClients
+  private readonly faults: SupervisedFaults
+  private readonly processes = this.describeProcesses()
+  private readonly listeners = new Set<(line: PrintedLine) => void>()
+  private observe: ((observation: Observation) => void) | undefined
+  private hasStarted = false
+  private readonly assertions = new AssertionLog()
+
+  constructor(
+    private readonly lockstep: Lockstep,
+    private readonly request: ClusterRequest,
+    { machines, program, seed }: ClusterPlan,
+  ) {
+    this.all = machines.map(
+      (plan) =>
+        new ServerNode(plan, createMachine(lockstep.supervisor, plan, machines), {
+          ...lockstep,
+          onStart: (machine) => this.readAssertions(plan.peer.name, machine),
+          onLine: (line) => {
+            for (const listener of this.listeners) listener(line)
+          },
+          onExit: (exit) => {
+            if (this.nodes.some(({ name }) => name === exit.node)) this.observe?.(exit)
+            else if (plan.spec.settings?.restarts && exit.exitCode !== 0)
+              this.restartSoon(exit.node)
+          },
+        }),
+    )
+    this.nodes = this.all.slice(0, request.system.members(request.nodes).length)
+    this.helpers = this.all.slice(this.nodes.length)
+    const listPeers = (nodes: readonly ServerNode[]) => nodes.map(({ plan }) => plan.peer)
+    const layout = { nodes: listPeers(this.nodes), helpers: listPeers(this.helpers) }
+    this.clients = new GuestClients(lockstep, program, layout, {
+      exec: ({ node, argv }) => findNode(this.all, node).exec(argv),
+      argv: async (node) => findNode(this.all, node).machine.job.argv,
+    })
+    this.faults = createSupervisedFaults(
+      { ...lockstep, processes: this.processes, names: this.nodes.map(({ name }) => name) },
+      {
+        ...request,
+        seed,
+        locateData: (node) => findNode(this.nodes, node).machine.locateDisk(),
+        askTime: (node) => this.askForTime(node),
+      },
+    )
+  }
+
+  describeWithAssertions(): RunningCluster {
+    return this.assertions.attach(this.describe(), () => {
+      for (const { name, machine } of this.nodes) this.readAssertions(name, machine)
+    })
+  }
+
+  private readAssertions(node: string, { root }: Machine): void {
+    if (this.request.hasAssertions) readSdkFile(this.assertions, node, root + SDK_FILE)
+  }
+
+  private describe(): RunningCluster {
+    const { all, nodes, helpers, clients, listeners } = this
+    const { supervisor, clock, contact } = this.lockstep
+    const { system } = this.request
+    const links = new Links(supervisor, clock, [...all.map(({ name }) => name), CLIENTS])
+    return {
+      nodes: nodes.map(({ plan }) => toClusterNode(plan.peer)),
+      helpers: helpers.map(({ plan }) => toClusterNode(plan.peer)),
+      ...defined({ spareDisks: system.spareDisks }),
+      facts: {
+        cluster: 'made of processes on virtual time',
+        image: [...new Set(all.map(({ plan }) => plan.image.name))].join(', '),
+      },
+      contact,
+      clients: clients.replace(system.clients),
+      setUp: (request, signal) => clients.setUp(request, signal),
+      network: links,
+      traffic: links.traffic,
+      processes: this.processes,
+      ...this.faults,
+      logs: {
+        follow: async (listener) => {
+          listeners.add(listener)
+          return () => listeners.delete(listener)
+        },
+      },
+      uptimeMs: () => clock.now() / 1e6,
+      sleep: (ms, signal) => sleep(clock, milliseconds(ms), signal),
+      exec: async (node, argv) => findNode(all, node).exec(argv),
+      primaries: () => clients.rpc.call('primaries', undefined).catch(() => []),
+      awaitReady: (deadlineMs, signal) => this.awaitReady(deadlineMs, signal),
+      watchNodes: (observe) => {
+        this.observe = observe
+        return { stop: () => (this.observe = undefined) }
+      },
+      readOutput: async (node) => findNode(all, node).readOutput(),
+      saveLogs: async (folder) => {
+        await mkdir(folder, { recursive: true })
+        const logs = clients.log.count > 0 ? [...all, { name: CLIENTS, log: clients.log }] : all
+        for (const { name, log } of logs) await writeFile(join(folder, `${name}.log`), log.format())
+      },
+      down: async () => void (await supervisor.close()),
+    }
+  }
+
+  private async awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void> {
+    const { nodes, helpers } = this
+    const { clock } = this.lockstep
+    const { systemName } = this.request
+    const isStart = !this.hasStarted
+    this.hasStarted = true
+    if (isStart) await startInOrder(this.all, clock, signal)
+    const ask = (either: AbortSignal) => this.clients.rpc.call('ready', undefined, either)
+    await awaitReady({ systemName, clock, nodes, helpers, isStart, deadlineMs, signal, ask })
+    // A power failure must not lose the files that were written during the setup.
+    if (isStart) this.faults.disks?.writeBack(nodes.map(({ name }) => name))
+  }
+
+  private restartSoon(helper: string): void {
+    this.lockstep.clock.after(milliseconds(100), () => void findNode(this.helpers, helper).start())
+  }
+
+  private describeProcesses(): Processes {
+    const pick = (name: string): ServerNode => findNode(this.nodes, name)
+    const onEach =
+      (work: (node: ServerNode) => unknown) =>
+      async (names: readonly string[]): Promise<void> =>
+        void (await Promise.all(names.map(pick).map(work)))
+    return {
+      kill: onEach((node) => node.kill()),
+      terminate: (names, graceMs) =>
+        Promise.all(names.map((name) => pick(name).terminate(graceMs))),
+      start: onEach((node) => node.start()),
+      pause: onEach((node) => node.setPaused(true)),
+      resume: onEach((node) => node.setPaused(false)),
+      state: (name) => pick(name).readState(),
+      list: (name) => pick(name).listProcesses(),
+      signal: async (pids, signal) => {
+        for (const pid of pids)
+          this.lockstep.supervisor.send('kill', [pid, findSignalNumber(signal)])
+      },
+      wipe: onEach((node) => {
+        node.wipe()
+        this.faults.disks?.writeBack([node.name])
+      }),
+      isWiped: async (name) => pick(name).isWiped(),
+    }
+  }
+
+  private async askForTime(node: string): Promise<ReportedClock | undefined> {
+    const { clock } = this.lockstep
+    const late = new AbortController()
+    const cancel = clock.after(milliseconds(ASK_MS), () => late.abort())
+    const beforeMs = clock.now() / 1e6
+    // A node that is stopped or partitioned does not answer.
+    const reported = await this.clients.rpc
+      .call('wallTime', node, late.signal)
+      .catch(() => undefined)
+    cancel()
+    const halfMs = (clock.now() / 1e6 - beforeMs) / 2
+    return (
+      reported && {
+        offsetMs: reported.ms - START.getTime() - beforeMs - halfMs,
+        withinMs: reported.withinMs + halfMs,
+      }
+    )
+  }
+}

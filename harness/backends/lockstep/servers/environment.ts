@@ -1,0 +1,89 @@
+/**
+ * `--cluster lockstep` for real systems. Their servers run from the files of their images, and their clients in one Node
+ * process, all under the supervisor. The container engine only builds the images.
+ */
+import { extname, join } from 'node:path'
+import type { RunRecord } from '../../../../results/run.ts'
+import type { Catalog } from '../../../base/catalog.ts'
+import { EnvironmentError } from '../../../base/errors.ts'
+import { installNpmPackages } from '../../../base/npm.ts'
+import type { ClusterRequest, Environment } from '../../cluster.ts'
+import { withSdkOutput } from '../../shared/assertions/sdk-records.ts'
+import { openEngine } from '../../shared/engine/engine.ts'
+import type { Scheduler } from '../../shared/simulated/scheduler.ts'
+import { readVersions } from '../../shared/versions.ts'
+import { prepareImagesOnce } from '../../vm/snapshot.ts'
+import type { LockstepControls } from '../controls.ts'
+import { lockstepEnvironment, whyNoLockstepServers } from '../environment.ts'
+import { type ClusterPlan, createServerCluster } from './cluster.ts'
+import { bundleSystem, type SystemSource } from './guest-bundle.ts'
+import { ensureImageFiles } from './image-files.ts'
+import { START } from './log.ts'
+import { addressOf, hasAntithesisSdk, type MachinePlan } from './machine.ts'
+import { requireFaults, requireNetwork, requireSettings } from './support.ts'
+
+/** @throws EnvironmentError if this host cannot run the supervisor, or the supervisor cannot inject a planned fault */
+export const lockstepServerEnvironment = async (
+  source: SystemSource,
+  catalog: Catalog,
+  { seed, timeLimitS, schedule }: RunRecord,
+  controls: LockstepControls,
+): Promise<Environment> => {
+  requireFaults(schedule, catalog)
+  const obstacle = await whyNoLockstepServers()
+  if (obstacle !== undefined)
+    throw new EnvironmentError(`--cluster lockstep ${obstacle}; use --cluster vm`)
+  let plan: ClusterPlan
+  const environment = await lockstepEnvironment(
+    { seed, timeLimitS, fallback: 'vm', controls },
+    (lockstep, request) => createServerCluster(lockstep, request, plan),
+  )
+  const prepare = async (request: ClusterRequest): Promise<void> => {
+    const main = join(import.meta.dirname, `guest${extname(import.meta.filename)}`)
+    // Workloads and faults run outside, so the bundle needs none.
+    const needed = { ...catalog, workloads: new Map(), faults: new Map() }
+    const code = await bundleSystem(main, source, needed, request)
+    const drivers = new Set<string>()
+    for (const { packages } of request.system.drivers ?? [])
+      drivers.add(await installNpmPackages(packages, request))
+    plan = { program: { code, drivers: [...drivers] }, seed, machines: await planMachines(request) }
+  }
+  return {
+    ...environment,
+    origin: START,
+    up: async (request) => {
+      await (environment.clock as Scheduler).standStill(prepare(request))
+      return environment.up(request)
+    },
+  }
+}
+
+const planMachines = async (request: ClusterRequest): Promise<readonly MachinePlan[]> => {
+  const { system, options } = request
+  const members = [...system.members(request.nodes), ...(system.helpers ?? [])]
+  requireNetwork(system.network?.(members))
+  const engine = openEngine()
+  const images = await prepareImagesOnce(engine, request, members)
+  const versionOf = readVersions(system, members, request.version)
+  const peers = members.map((member, index) => ({
+    ...member,
+    address: addressOf(index),
+    version: versionOf(member.name),
+  }))
+  const machines: MachinePlan[] = []
+  for (const peer of peers) {
+    const spec = system.spec(peer, peers, options)
+    requireSettings(peer.name, spec.settings)
+    const files = Object.entries(spec.files ?? {}).map(
+      async ([path, text]) => [path, typeof text === 'string' ? text : await text()] as const,
+    )
+    const image = await ensureImageFiles(engine, images.of(peer), request)
+    const plan = { peer, spec, image, files: await Promise.all(files) }
+    // A further variable changes a run on virtual time, so only servers with an SDK get it.
+    const hasSdk = request.hasAssertions === true && hasAntithesisSdk(plan)
+    machines.push(
+      hasSdk ? { ...plan, spec: withSdkOutput(request).system.spec(peer, peers, options) } : plan,
+    )
+  }
+  return machines
+}

@@ -1,0 +1,288 @@
+/** Turns a node's specification into a machine of the supervisor (`supervisor/machines.c`), as an engine turns it into a container. */
+import {
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+} from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { isInside } from '../../../../results/platform.ts'
+import { EnvironmentError } from '../../../base/errors.ts'
+import type { NodeSpec } from '../../../plugin/container.ts'
+import type { Peer } from '../../../plugin/members.ts'
+import { chooseDataFolder } from '../../shared/data-folder.ts'
+import { SDK_VARIABLE } from '../../shared/node/sdk-writer.ts'
+import { DATA_FOLDER, FIXED_VARIABLES } from '../program-sandbox.ts'
+import { encodeStrings, type JobSpec, SANDBOX, type Supervisor } from '../supervisor.ts'
+import { readTree } from './archive.ts'
+import type { ImageFiles } from './image-files.ts'
+
+export interface MachinePlan {
+  readonly peer: Peer
+  readonly spec: NodeSpec
+  /** The texts of `spec.files`. */
+  readonly files: readonly (readonly [path: string, text: string])[]
+  readonly image: ImageFiles
+}
+
+export interface Machine {
+  /** Starts the node. With another `argv`, it runs a command beside the node. */
+  readonly job: JobSpec
+  /** The node's root folder, as a path for this process. */
+  readonly root: string
+  /** The node's data folder, as a path for this process. */
+  readonly dataFolder: string | undefined
+  /** Returns the same folder as the node's processes reach it, as a path in the sandbox. @throws EnvironmentError */
+  locateDisk(): string
+  /** Call this before each start. It drops what a container keeps in memory: tmpfs folders, /dev/shm and System V objects. */
+  boot(): void
+}
+
+/** Shows a path of the sandbox on a machine. */
+interface Mount {
+  readonly path: string
+  readonly target: string
+  /** A path on the host. If `path` is new, it starts as a copy of it. */
+  readonly source?: string | undefined
+  readonly isEmptied?: true
+}
+
+export const NO_DATA_FOLDER = 'it has no data folder; give it a volume that no other service mounts'
+
+const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+
+/** The address of the machine with this index, as in `supervisor/machines.h`. */
+export const addressOf = (index: number): string => `10.0.0.${index + 1}`
+
+/** The root folder of the machine with this index, as a path in the sandbox. */
+const locateRoot = (index: number): string => `/schism/machines/${index}/root`
+
+/** The calls are synchronous, because virtual time would pass while a thread pool works. */
+export const emptyFolder = (folder: string): void => {
+  for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true })
+}
+
+/** The supervisor would look for a relative path on the host. */
+const toAbsolute = (path: string): string => join('/', path)
+
+/** Returns the host's path of a file in an image, or undefined if it is missing or a link leads out of the image. */
+const findInImage = ({ folder }: ImageFiles, path: string): string | undefined => {
+  const real = existsSync(join(folder, path)) ? realpathSync(join(folder, path)) : undefined
+  return real !== undefined && isInside(realpathSync(folder), real) ? real : undefined
+}
+
+const hasLink = (image: ImageFiles, path: string): boolean =>
+  path !== dirname(path) &&
+  (hasLink(image, dirname(path)) ||
+    lstatSync(resolve(image.folder, `./${path}`), { throwIfNoEntry: false })?.isSymbolicLink() ===
+      true)
+
+/** Finds a row of /etc/passwd or /etc/group by its name or its number. */
+const findAccount = (
+  image: ImageFiles,
+  table: string,
+  key: string,
+): readonly string[] | undefined => {
+  const file = findInImage(image, table)
+  const rows = (file ? readFileSync(file, 'utf8') : '').split('\n').map((line) => line.split(':'))
+  const row = rows.find(([name, , id]) => name === key || id === key)
+  if (row === undefined && !/^\d+$/.test(key))
+    throw new EnvironmentError(`image ${image.name} has no ${key} in ${table}`)
+  return row
+}
+
+const findUser = ({ spec, image }: MachinePlan) => {
+  const [name, group] = (spec.user ?? image.settings.User ?? '0').split(':') as [string, string?]
+  const [, , uid = name, ownGroup = '0', , home = '/'] =
+    findAccount(image, '/etc/passwd', name) ?? []
+  const gid =
+    group === undefined ? ownGroup : (findAccount(image, '/etc/group', group)?.[2] ?? group)
+  return { uid: Number(uid), gid: Number(gid), home }
+}
+
+const formatHosts = (own: MachinePlan, all: readonly MachinePlan[]): string => {
+  const extra = (own.spec.settings?.hosts ?? []).map((line) =>
+    line.replace(/^([^:]*):(.*)/, '$2 $1'),
+  )
+  const nodes = [own, ...all.filter((other) => other !== own)].map(({ peer, spec }) => {
+    const { hostname = peer.name, aliases = [] } = spec.settings ?? {}
+    return [peer.address, ...new Set([hostname, peer.name, ...aliases])].join(' ')
+  })
+  return ['127.0.0.1 localhost', ...extra, ...nodes, ''].join('\n')
+}
+
+const chooseArgv = ({ spec: { argv, settings }, image }: MachinePlan): readonly string[] => {
+  const { Entrypoint = [], Cmd = [] } = image.settings
+  return settings?.entryPoint === 'image'
+    ? [...Entrypoint, ...(argv.length > 0 ? argv : Cmd)]
+    : argv
+}
+
+/** Whether a file mentions the variable of Antithesis' SDKs, by its path in an unpacked image. */
+const filesWithSdk = new Map<string, boolean>()
+
+/** Whether a program that the node's command names has an Antithesis SDK compiled in, or is a script that uses one. */
+export const hasAntithesisSdk = (plan: MachinePlan): boolean => {
+  const words = chooseArgv(plan).flatMap((word) => word.split(/[\s;&|'"]+/))
+  const folders = [findWorkingFolder(plan), ...DEFAULT_PATH.split(':')]
+  const paths = words.flatMap((word) => folders.map((folder) => resolve(folder, word)))
+  const mentionsSdk = (file: string | undefined): boolean => {
+    if (file === undefined || !lstatSync(file).isFile()) return false
+    if (!filesWithSdk.has(file)) {
+      const bytes = readFileSync(file)
+      filesWithSdk.set(file, bytes.includes(SDK_VARIABLE) || bytes.includes('antithesis'))
+    }
+    return filesWithSdk.get(file)!
+  }
+  return (
+    plan.files.some(([, text]) => text.includes(SDK_VARIABLE)) ||
+    paths.some((path) => mentionsSdk(findInImage(plan.image, path)))
+  )
+}
+
+const findWorkingFolder = ({ spec, image }: MachinePlan): string =>
+  toAbsolute(spec.settings?.workingFolder ?? image.settings.WorkingDir ?? '/')
+
+const locateData = ({ name }: Peer): string => `${DATA_FOLDER}/${name}`
+
+/** Outer mounts come first, as in a container, because they would otherwise hide the inner ones. */
+const planMounts = (
+  { peer, spec, image }: MachinePlan,
+  node: number,
+  data: string | undefined,
+): readonly Mount[] => {
+  const { volumes = [], binds = [], memoryFolders = {} } = spec.settings ?? {}
+  const fromImage = (path: string, target: string): Mount => ({
+    path,
+    target,
+    source: findInImage(image, target),
+  })
+  const mounts: readonly Mount[] = [
+    { path: `/schism/memory/${node}-shm`, target: '/dev/shm', isEmptied: true },
+    ...(data ? [fromImage(locateData(peer), data)] : []),
+    ...volumes.map(({ name, to }) => fromImage(`/schism/volumes/${name}`, to)),
+    ...binds.map(({ from, to }, nth) => ({
+      path: `/schism/binds/${node}-${nth}`,
+      target: to,
+      source: realpathSync(from),
+    })),
+    ...Object.keys(memoryFolders).map((target, nth) => ({
+      path: `/schism/memory/${node}-${nth}`,
+      target,
+      isEmptied: true as const,
+    })),
+  ]
+  return mounts
+    .map((mount) => ({ ...mount, target: resolve('/', mount.target) }))
+    .toSorted((a, b) => a.target.length - b.target.length)
+}
+
+const isNested = ({ target }: Mount, all: readonly Mount[]): boolean =>
+  all.some((outer) => target.startsWith(`${outer.target}/`))
+
+const findData = ({ spec, image }: MachinePlan): string | undefined =>
+  chooseDataFolder(spec, image.settings.Volumes)
+
+/**
+ * Returns the data folder. The supervisor recognizes its files by their paths, so it would also undo the writes of other nodes
+ * to a shared volume inside it.
+ * @throws EnvironmentError if disk faults would miss the node's data, or reach other files
+ */
+const requireDisk = (plan: MachinePlan, all: readonly MachinePlan[]): string => {
+  const refuse = (why: string) =>
+    new EnvironmentError(`disk faults cannot act on ${plan.peer.name}: ${why}`, 'unsupported')
+  const data = findData(plan)
+  if (data === undefined) throw refuse(NO_DATA_FOLDER)
+  if (hasLink(plan.image, data))
+    throw refuse(`the path ${data} has a symbolic link; use --cluster vm`)
+  const { volumes = [], memoryFolders = {} } = plan.spec.settings ?? {}
+  const others = all.flatMap((other) =>
+    other === plan ? [] : (other.spec.settings?.volumes ?? []),
+  )
+  const shared = volumes.filter(({ name }) => others.some((other) => other.name === name))
+  const inner = [...shared.map(({ to }) => to), ...Object.keys(memoryFolders)].find((target) =>
+    `${resolve('/', target)}/`.startsWith(`${resolve('/', data)}/`),
+  )
+  if (inner !== undefined)
+    throw refuse(`${inner} is a shared volume or a tmpfs in its data folder; use --cluster vm`)
+  return data
+}
+
+/** @param all the machines of the cluster, in the order of their indexes */
+export const createMachine = (
+  supervisor: Supervisor,
+  plan: MachinePlan,
+  all: readonly MachinePlan[],
+): Machine => {
+  const { peer, spec, image } = plan
+  const { hostname = peer.name } = spec.settings ?? {}
+  const node = all.indexOf(plan)
+  const { uid, gid, home } = findUser(plan)
+  supervisor.send('machine', [node, uid, gid], encodeStrings([hostname, image.folder]))
+
+  const data = findData(plan)
+  const mounts = planMounts(plan, node, data)
+  for (const mount of mounts) {
+    const own = supervisor.toHostPath(mount.path)
+    if (mount.source === undefined) mkdirSync(own, { recursive: true })
+    else if (!existsSync(own))
+      cpSync(mount.source, own, { recursive: true, verbatimSymlinks: true })
+  }
+  const attach = (some: readonly Mount[]): void => {
+    for (const { path, target } of some)
+      supervisor.send('mount', [node], encodeStrings([SANDBOX + path, target]))
+  }
+  attach(mounts)
+  writeFiles(supervisor, plan, all)
+
+  const imageVariables = (image.settings.Env ?? []).map((pair) => pair.split(/=(.*)/s, 2))
+  const { LANG: _, ...fixed } = FIXED_VARIABLES
+  const env = {
+    ...fixed,
+    PATH: DEFAULT_PATH,
+    HOME: home,
+    HOSTNAME: hostname,
+    ...Object.fromEntries(imageVariables),
+    ...spec.env,
+  }
+  const folder = findWorkingFolder(plan)
+  const owner = { name: peer.name, folder: locateData(peer) }
+  return {
+    job: { node, argv: chooseArgv(plan), env, folder, owner },
+    root: supervisor.toHostPath(locateRoot(node)),
+    dataFolder: data && supervisor.toHostPath(locateData(peer)),
+    locateDisk: () => resolve(locateRoot(node), `./${requireDisk(plan, all)}`),
+    boot: () => {
+      for (const { path, isEmptied } of mounts)
+        if (isEmptied) emptyFolder(supervisor.toHostPath(path))
+      // Emptying a folder also removes the mounts inside it, such as a file of settings.
+      attach(mounts.filter((mount) => isNested(mount, mounts)))
+      supervisor.send('renew-ipc', [node])
+    },
+  }
+}
+
+const writeFiles = (
+  supervisor: Supervisor,
+  plan: MachinePlan,
+  all: readonly MachinePlan[],
+): void => {
+  const write = (path: string, content: string | Buffer, mode = 0o644): void => {
+    const bytes = Buffer.concat([encodeStrings([toAbsolute(path)]), Buffer.from(content)])
+    supervisor.send('file', [all.indexOf(plan), mode], bytes)
+  }
+  const { hostname = plan.peer.name, texts = [], copies = [] } = plan.spec.settings ?? {}
+  write('/etc/hosts', formatHosts(plan, all))
+  write('/etc/hostname', `${hostname}\n`)
+  write('/etc/resolv.conf', '')
+  write(`${findWorkingFolder(plan)}/`, '')
+  for (const [path, text] of plan.files) write(path, text)
+  for (const { to, text, mode } of texts) write(to, text, mode)
+  for (const file of copies.flatMap(({ from, to }) => readTree(realpathSync(from), to)))
+    if (file.type !== 'symlink')
+      write(file.type ? `${file.name}/` : file.name, file.content, file.mode)
+}

@@ -1,0 +1,138 @@
+/** Calls between schism and the job that runs a system's clients. Both sides make calls and answer them, over one pair of pipes. */
+import { deserialize, serialize } from 'node:v8'
+import {
+  BrokenClient,
+  DefiniteError,
+  EnvironmentError,
+  MalformedAnswer,
+  messageOf,
+  Refused,
+  UsageError,
+} from '../../../base/errors.ts'
+
+/** The methods of one side. Each gets the caller's argument, and a signal that aborts with the caller's. */
+export type Methods = Readonly<Record<string, (argument: never, signal: AbortSignal) => unknown>>
+
+type Message =
+  | { readonly call: number; readonly method: string; readonly argument: unknown }
+  | { readonly abort: number }
+  | { readonly reply: number; readonly value?: unknown; readonly error?: EncodedError }
+
+interface EncodedError {
+  /** The index in `ERROR_CLASSES`. */
+  readonly kind: number
+  readonly fields: { readonly message: string }
+  readonly cause: EncodedError | undefined
+}
+
+/** The classes that decide how an operation or a run ends. A class comes before its base class. */
+const ERROR_CLASSES = [
+  Refused,
+  DefiniteError,
+  MalformedAnswer,
+  BrokenClient,
+  EnvironmentError,
+  UsageError,
+  Error,
+]
+/** A chain of causes may be cyclic. */
+const MAX_CAUSES = 8
+
+const encodeError = (thrown: unknown, depth = 0): EncodedError => {
+  const error = thrown instanceof Error ? thrown : new Error(messageOf(thrown))
+  const { name, message, code, kind, value, cause } = Object(error)
+  const fields = { name, message, code, kind, value: error instanceof Refused ? value : undefined }
+  return {
+    kind: ERROR_CLASSES.findIndex((one) => error instanceof one),
+    fields,
+    cause: cause === undefined || depth === MAX_CAUSES ? undefined : encodeError(cause, depth + 1),
+  }
+}
+
+const decodeError = ({ kind, fields, cause }: EncodedError): Error =>
+  Object.assign(
+    Object.setPrototypeOf(new Error(), ERROR_CLASSES[kind]!.prototype),
+    fields,
+    cause && { cause: decodeError(cause) },
+  )
+
+/** @typeParam Other the methods of the other side */
+export class Rpc<Other extends Methods> {
+  private calls = 0
+  private readonly waiting = new Map<number, (value: unknown, error?: Error) => void>()
+  private readonly running = new Map<number, AbortController>()
+  private unfinished = ''
+  private failure: Error | undefined
+
+  constructor(
+    private readonly own: Methods,
+    private readonly write: (line: string) => void,
+  ) {}
+
+  /** An abort reaches the method. The call still ends only when the method does. */
+  call<M extends keyof Other & string>(
+    method: M,
+    argument: Parameters<Other[M]>[0],
+    signal?: AbortSignal,
+  ): Promise<Awaited<ReturnType<Other[M]>>> {
+    if (this.failure !== undefined) return Promise.reject(this.failure)
+    const call = ++this.calls
+    const abort = (): void => this.send({ abort: call })
+    this.send({ call, method, argument })
+    if (signal?.aborted) abort()
+    signal?.addEventListener('abort', abort)
+    return new Promise((resolve, reject) => {
+      this.waiting.set(call, (value, error) => {
+        this.waiting.delete(call)
+        signal?.removeEventListener('abort', abort)
+        if (error === undefined) resolve(value as never)
+        else reject(error)
+      })
+    })
+  }
+
+  /** Takes text from the other side. */
+  receive(text: string): void {
+    const lines = (this.unfinished + text).split('\n')
+    this.unfinished = lines.pop()!
+    for (const line of lines) this.handle(deserialize(Buffer.from(line, 'base64')))
+  }
+
+  /** Rejects all open and all later calls. */
+  fail(error: Error): void {
+    this.failure = error
+    for (const settle of this.waiting.values()) settle(undefined, error)
+  }
+
+  /** JSON would turn the malformed answers that schism must report, such as NaN, into well-formed ones. */
+  private send(message: Message): void {
+    this.write(`${serialize(message).toString('base64')}\n`)
+  }
+
+  /** A plain error would make a read look as if it had failed in the tested system. */
+  private sendValue(reply: number, value: unknown): void {
+    try {
+      this.send({ reply, value })
+    } catch (error) {
+      throw new BrokenClient(`a client returned something that is no data: ${messageOf(error)}`)
+    }
+  }
+
+  private handle(message: Message): void {
+    if ('abort' in message) this.running.get(message.abort)?.abort()
+    else if ('call' in message) void this.answer(message.call, message.method, message.argument)
+    else
+      this.waiting.get(message.reply)?.(message.value, message.error && decodeError(message.error))
+  }
+
+  private async answer(reply: number, method: string, argument: unknown): Promise<void> {
+    const abort = new AbortController()
+    this.running.set(reply, abort)
+    try {
+      this.sendValue(reply, await this.own[method]!(argument as never, abort.signal))
+    } catch (error) {
+      this.send({ reply, error: encodeError(error) })
+    }
+    this.running.delete(reply)
+  }
+}

@@ -1,0 +1,80 @@
+/** Runs one command under a supervisor of its own, for tests. */
+import { existsSync } from 'node:fs'
+import { seconds } from '../../../base/clock.ts'
+import { Scheduler } from '../../shared/simulated/scheduler.ts'
+import { ensureSupervisor } from '../build.ts'
+import { type JobSpec, type SupervisedJob, Supervisor } from '../supervisor.ts'
+
+const SYSTEM_FOLDERS = ['/bin', '/etc', '/lib', '/lib64', '/opt', '/sbin', '/usr'].filter(
+  existsSync,
+)
+const ENV = { PATH: '/usr/local/bin:/usr/bin:/bin', LD_PRELOAD: '/dev/.preload.so' }
+
+export const SANITIZERS = ['-g', '-fsanitize=address,undefined', '-fno-sanitize-recover=all']
+
+export interface SupervisedOptions extends Partial<Omit<JobSpec, 'argv'>> {
+  /** Replaces the supervisor, for example with a script that starts it. */
+  readonly executable?: string
+  /** Whether the job runs on a machine, as a real server does. It is then user 70 of group 80. */
+  readonly hasMachine?: boolean
+  readonly seed?: number
+  readonly spinLimitMs?: number
+  readonly traceFile?: string
+  /** More flags for the supervisor's compiler, such as `SANITIZERS`. */
+  readonly flags?: readonly string[]
+  /** Pairs of a path on the host and its path in the sandbox. The host's system folders are always there. */
+  readonly mounts?: readonly (readonly [string, string])[]
+  /** Called at time 0, to schedule input or faults. */
+  onStart?(job: SupervisedJob, supervisor: Supervisor, clock: Scheduler): void
+  onOutput?(text: string, supervisor: Supervisor): void
+}
+
+export interface SupervisedResult {
+  readonly output: string
+  readonly errors: string
+  /** The exit code, or the signal that killed the job. */
+  readonly exit: number | NodeJS.Signals | null
+  /** Why the supervisor gave the job up, if it did. */
+  readonly stuck: string | undefined
+  /** The virtual time at which the job ended. */
+  readonly ns: number
+  readonly digest: string
+}
+
+/** @throws Error if the supervisor prints anything, as it does when a sanitizer objects */
+export const runSupervised = async (
+  argv: readonly string[],
+  { flags, mounts = [], seed = 1, ...options }: SupervisedOptions = {},
+): Promise<SupervisedResult> => {
+  const clock = new Scheduler(seconds(100_000))
+  const executable = options.executable ?? (await ensureSupervisor(flags))
+  const supervisor = await Supervisor.start(clock, { ...options, executable, seed })
+  for (const folder of SYSTEM_FOLDERS) supervisor.bind(folder, folder)
+  for (const [source, target] of mounts) supervisor.bind(source, target)
+  if (options.hasMachine) supervisor.send('machine', [0, 70, 80], Buffer.from('machine\0\0'))
+
+  const printed = { 1: '', 2: '' }
+  let stuck: string | undefined
+  const ended = new Promise<SupervisedResult['exit']>((resolve) => {
+    const job = supervisor.startJob(
+      { node: 0, env: ENV, folder: '/tmp', ...options, argv },
+      {
+        onOutput: (fd, bytes) => {
+          printed[fd] += bytes
+          if (fd === 1) options.onOutput?.(`${bytes}`, supervisor)
+        },
+        onStuck: (reason) => {
+          stuck = reason
+        },
+        onExit: (code, signal) => resolve(code ?? signal),
+      },
+    )
+    options.onStart?.(job, supervisor, clock)
+  })
+  const exit = await clock.run(ended).finally(async () => {
+    const complaints = await supervisor.close()
+    if (complaints !== '') throw new Error(`the supervisor printed: ${complaints}`)
+  })
+  const { digest } = supervisor
+  return { output: printed[1], errors: printed[2], exit, stuck, ns: clock.now(), digest }
+}

@@ -1,0 +1,116 @@
+/** Runs the nodes of a user's program as plain processes of this machine, in real time. It needs no privileges. */
+import type { ChildProcess } from 'node:child_process'
+import { mkdtempSync } from 'node:fs'
+import { availableParallelism, loadavg, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type Clock, realClock, wallTime } from '../../base/clock.ts'
+import {
+  countMemoryKills,
+  isPaused,
+  killTree,
+  signalTree,
+  spawnProgram,
+  startWatchdog,
+  terminateGracefully,
+} from '../../base/platform.ts'
+import { removeFolder } from '../../base/temp-folder.ts'
+import type { Environment } from '../cluster.ts'
+import type { ProgramHost, ProgramListener, ProgramProcess } from '../shared/maelstrom/host.ts'
+import { explainMissingCommand } from '../shared/maelstrom/interpreter.ts'
+import { createProgramCluster, type ProgramRun } from '../shared/maelstrom/processes.ts'
+import { SDK_VARIABLE } from '../shared/node/sdk-writer.ts'
+
+/** How long to wait for remaining output after a process has exited. */
+const DRAIN_MS = 500
+
+export const realTimeProgramEnvironment = (program: ProgramRun): Environment => {
+  const clock = realClock()
+  return {
+    clock,
+    origin: wallTime(),
+    drive: (work) => work,
+    up: async (request) =>
+      createProgramCluster(
+        program,
+        request,
+        new RealTimeHost(program.argv, clock, request.hasAssertions === true),
+      ),
+  }
+}
+
+class RealTimeHost implements ProgramHost {
+  readonly facts = { cluster: 'made of processes, with schism as their network' }
+  readonly setAlarm = realClock('without polling').after
+  private readonly folder = mkdtempSync(join(tmpdir(), 'schism-nodes-'))
+  private readonly watchdog = startWatchdog(this.folder)
+  /** The running processes, each with a promise of its end. */
+  private readonly children = new Map<ChildProcess, Promise<void>>()
+
+  constructor(
+    private readonly argv: readonly string[],
+    readonly clock: Clock,
+    private readonly hasAssertions: boolean,
+  ) {}
+
+  readLoad(): number {
+    return Math.round((10 * loadavg()[0]!) / availableParallelism()) / 10
+  }
+
+  locateData(node: string): string {
+    return join(this.folder, node)
+  }
+
+  locateAssertions(node: string): string {
+    return join(this.folder, `${node}.assertions.jsonl`)
+  }
+
+  start(node: string, listener: ProgramListener): ProgramProcess {
+    const child = spawnProgram(this.argv, {
+      ...process.env,
+      SCHISM_DATA: this.locateData(node),
+      ...(this.hasAssertions && { [SDK_VARIABLE]: this.locateAssertions(node) }),
+    })
+    const memoryKills = countMemoryKills()
+    // Ignore write errors. They mean that the process has exited, which the 'close' handler reports.
+    child.stdin.on('error', () => {})
+    child.stdout.setEncoding('utf8').on('data', listener.onOutput)
+    child.stderr.setEncoding('utf8').on('data', listener.onErrorOutput)
+    child.on('error', ({ code, message }: NodeJS.ErrnoException) =>
+      listener.onStartFailure(code === 'ENOENT' ? explainMissingCommand(this.argv[0]!) : message),
+    )
+    child.on('exit', () => {
+      killTree(child)
+      // Close the pipes soon, because a child that has left the process group could hold them open forever.
+      setTimeout(() => [child.stdout.destroy(), child.stderr.destroy()], DRAIN_MS).unref()
+    })
+    child.on('close', (code, signal) => {
+      this.children.delete(child)
+      this.updateWatchdog()
+      const isOutOfMemory = signal === 'SIGKILL' && countMemoryKills() > memoryKills
+      listener.onExit({ code, signal, isOutOfMemory })
+    })
+    this.children.set(child, new Promise((resolve) => child.on('close', () => resolve())))
+    this.updateWatchdog()
+    return {
+      pid: child.pid,
+      countUnreadBytes: () => child.stdin.writableLength,
+      write: (text) => child.stdin.write(text),
+      terminate: () => terminateGracefully(child),
+      kill: () => killTree(child),
+      pause: () => signalTree(child, 'SIGSTOP'),
+      resume: () => signalTree(child, 'SIGCONT'),
+      isPaused: () => isPaused(child.pid!),
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const child of this.children.keys()) killTree(child)
+    await Promise.all(this.children.values())
+    this.watchdog.stop()
+    await removeFolder(this.folder)
+  }
+
+  private updateWatchdog(): void {
+    this.watchdog.watch([...this.children.keys()].flatMap(({ pid }) => pid ?? []))
+  }
+}

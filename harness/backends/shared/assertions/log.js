@@ -1,0 +1,133 @@
+/**
+ * Collects the assertions of one run, on every backend. Failures go into the history, where a checker judges them. Reached
+ * assertions go into a file beside the logs, so that assertions that hold leave the history unchanged.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ASSERTIONS_FILE } from '../../../../results/assertions.ts';
+import { cleanText } from '../../../base/foreign-text.ts';
+/** Limits that keep a system from flooding the history and the reports. */
+const MAX_ASSERTIONS = 2000;
+const MAX_FAILURES = 200;
+const MAX_TEXT = 1000;
+/** Secrets are masked before the cut, which could otherwise leave half of one. */
+const shorten = (text) => {
+    const clean = cleanText(text);
+    return clean.length > MAX_TEXT ? `${clean.slice(0, MAX_TEXT)}…` : clean;
+};
+export class AssertionLog {
+    /** Is called whenever a `sometimes` or `reachable` assertion is reached. */
+    onReached = () => { };
+    expected = new Map();
+    /** The messages of the assertions that have failed, by node. */
+    failed = new Map();
+    failures = 0;
+    /** The nodes whose assertions could not be read. */
+    unread = new Set();
+    /** Failures that occurred while the history was not being watched. */
+    pending = [];
+    observe;
+    uptimeMs = () => 0;
+    /** Notes that an assertion exists, and that some run should reach it. */
+    announce(message) {
+        if (!this.expected.has(message) && this.expected.size < MAX_ASSERTIONS)
+            this.expected.set(message, { isReached: false });
+    }
+    /** Notes that an `always` assertion was evaluated. */
+    evaluate(message) {
+        this.announce(message);
+        const known = this.expected.get(message);
+        if (known !== undefined)
+            known.isReached = true;
+    }
+    /** Notes that a `sometimes` or `reachable` assertion was reached. */
+    reach(message) {
+        this.evaluate(message);
+        const known = this.expected.get(message);
+        if (known === undefined)
+            return;
+        known.atMs ??= Math.round(this.uptimeMs());
+        this.onReached(message);
+    }
+    /** Records the first failure of an assertion on each node. */
+    fail({ details, ...given }) {
+        const known = this.failed.get(given.node) ?? new Set();
+        if (known.has(given.message))
+            return;
+        if (this.failures >= MAX_FAILURES) {
+            // A fault may excuse all the recorded failures, but not this one.
+            this.noteUnread(given.node, `more than ${MAX_FAILURES} assertions have failed`);
+            return;
+        }
+        this.failed.set(given.node, known.add(given.message));
+        this.failures++;
+        const failure = {
+            kind: 'assertion',
+            ...given,
+            message: shorten(given.message),
+            ...(details !== undefined && { details: shorten(details) }),
+        };
+        if (this.observe === undefined)
+            this.pending.push(failure);
+        else
+            this.observe(failure);
+    }
+    /** Records that a node's assertions could not be read, so that the run is not taken for valid. */
+    noteUnread(node, reason) {
+        if (this.unread.has(node))
+            return;
+        this.unread.add(node);
+        this.pending.push({ kind: 'unread-assertions', node, reason });
+    }
+    /** Forgets the run, so that the next one can reuse the cluster. */
+    clear() {
+        this.expected.clear();
+        this.failed.clear();
+        this.unread.clear();
+        this.failures = 0;
+        this.pending = [];
+        this.uptimeMs = () => 0;
+    }
+    list() {
+        return [...this.expected].map(([message, state]) => ({ message: shorten(message), ...state }));
+    }
+    /**
+     * Makes a cluster report these assertions along with its crashes, and save them along with its logs.
+     * @param collect reads the records that are still unread at the end of the run
+     */
+    attach(cluster, collect) {
+        const { watchNodes, finish, saveLogs } = cluster;
+        return Object.assign(cluster, {
+            watchNodes: (observe) => {
+                const begun = cluster.uptimeMs();
+                this.uptimeMs = () => cluster.uptimeMs() - begun;
+                this.watch(observe);
+                return watchNodes?.(observe) ?? { stop: () => { } };
+            },
+            finish: async (observe) => {
+                try {
+                    await finish?.(observe);
+                    await collect?.();
+                    for (const failure of this.pending.splice(0))
+                        observe(failure);
+                }
+                finally {
+                    this.observe = undefined;
+                }
+            },
+            saveLogs: async (folder) => {
+                this.observe = undefined;
+                await saveLogs(folder);
+                if (this.expected.size === 0)
+                    return;
+                mkdirSync(folder, { recursive: true });
+                writeFileSync(join(folder, ASSERTIONS_FILE), `${JSON.stringify(this.list(), null, 2)}\n`);
+            },
+        });
+    }
+    watch(observe) {
+        this.observe = observe;
+        for (const failure of this.pending.splice(0))
+            observe(failure);
+    }
+}

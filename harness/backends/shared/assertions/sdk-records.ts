@@ -1,0 +1,131 @@
+/**
+ * Reads the records that Antithesis' SDKs write to the file in `ANTITHESIS_SDK_LOCAL_OUTPUT`: one JSON object per line. Most
+ * SDKs empty that file when they start, so backends read it before each restart, and at the end of the run.
+ */
+import { closeSync, existsSync, readSync } from 'node:fs'
+import { z } from 'zod'
+import { defined } from '../../../../results/defined.ts'
+import { openRegularFile } from '../../../../results/regular-file.ts'
+import { messageOf } from '../../../base/errors.ts'
+import type { System } from '../../../plugin/system.ts'
+import type { ClusterRequest } from '../../cluster.ts'
+import { formatDetails } from '../node/assertions.ts'
+import { SDK_VARIABLE } from '../node/sdk-writer.ts'
+import type { AssertionLog } from './log.ts'
+
+/** The file in a container. It is outside the data folder, so that disk faults do not affect it. */
+export const SDK_FILE = '/schism-assertions.jsonl'
+
+/** An empty file that every user of a container may write. */
+export const EMPTY_SDK_FILE = { to: SDK_FILE, text: '', mode: 0o666, uid: 0, gid: 0 }
+
+const MAX_FILE_BYTES = 2 ** 28
+/** Of a longer line, only the beginning is kept. */
+const MAX_LINE_BYTES = 2 ** 22
+const NEWLINE = 10
+
+const assertRecord = z.object({
+  antithesis_assert: z.object({
+    message: z.string(),
+    assert_type: z.enum(['always', 'sometimes', 'reachability']),
+    must_hit: z.boolean(),
+    hit: z.boolean(),
+    condition: z.boolean(),
+    details: z.unknown().optional(),
+  }),
+})
+
+/** Parses one file, piece by piece. It skips other records, and torn lines, which are normal after a kill. */
+export class SdkRecords {
+  private line = Buffer.alloc(0)
+  private bytes = 0
+
+  constructor(
+    private readonly log: AssertionLog,
+    private readonly node: string,
+  ) {}
+
+  /** @throws if the file is too large */
+  add(piece: Buffer): void {
+    this.bytes += piece.length
+    if (this.bytes > MAX_FILE_BYTES) throw new Error(`more than ${MAX_FILE_BYTES} bytes`)
+    for (let from = 0; from < piece.length; ) {
+      const end = piece.indexOf(NEWLINE, from)
+      const to = end < 0 ? piece.length : end
+      if (this.line.length < MAX_LINE_BYTES)
+        this.line = Buffer.concat([this.line, piece.subarray(from, to)])
+      if (end >= 0) this.endLine()
+      from = to + 1
+    }
+  }
+
+  /** Call it at the end of the file too, because the last line may lack its newline. */
+  endLine(): void {
+    const { line, log, node } = this
+    this.line = Buffer.alloc(0)
+    // An SDK that appends continues the torn line of a killed process, so the record may begin in the middle.
+    const start = line.lastIndexOf('{"antithesis_assert"')
+    if (!line.includes('"antithesis_assert"')) return
+    if (line.length >= MAX_LINE_BYTES) throw new Error(`a record of over ${MAX_LINE_BYTES} bytes`)
+    const json = Object(parseJson(line) ?? parseJson(line.subarray(Math.max(0, start))))
+    if (!('antithesis_assert' in json)) return
+    const parsed = assertRecord.safeParse(json)
+    if (!parsed.success) {
+      // The record is complete, so it may be a failure. The records after it still count.
+      const { path, message } = parsed.error.issues[0]!
+      log.noteUnread(node, `a record is malformed: ${path.join('.')}: ${message}`)
+      return
+    }
+    const record = parsed.data.antithesis_assert
+    const { message, assert_type: type, must_hit: mustHit, hit, condition } = record
+    if (mustHit) log.announce(message)
+    if (!hit) return
+    if (type === 'always' && mustHit) log.evaluate(message)
+    if (type === 'always' ? !condition : type === 'reachability' && !mustHit) {
+      const details = formatDetails(record.details)
+      log.fail({ node, message, ...defined({ details }), isFromSdk: true })
+    } else if (type === 'reachability' || (type === 'sometimes' && condition)) log.reach(message)
+  }
+}
+
+const parseJson = (line: Buffer): unknown => {
+  try {
+    return JSON.parse(line.toString())
+  } catch {
+    return undefined
+  }
+}
+
+/** Reads a node's file, if it exists. Never throws. It is synchronous, because virtual time would pass while a thread pool works. */
+export const readSdkFile = (log: AssertionLog, node: string, path: string): void => {
+  if (!existsSync(path)) return
+  let descriptor: number | undefined
+  try {
+    descriptor = openRegularFile(path)
+    const records = new SdkRecords(log, node)
+    const piece = Buffer.allocUnsafe(2 ** 16)
+    for (let size = readSync(descriptor, piece); size > 0; size = readSync(descriptor, piece))
+      records.add(piece.subarray(0, size))
+    records.endLine()
+  } catch (error) {
+    log.noteUnread(node, messageOf(error))
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor)
+  }
+}
+
+/** Gives each node the file and the variable, unless its root is read-only or the user has set the variable. */
+export const withSdkOutput = (request: ClusterRequest): ClusterRequest =>
+  request.hasAssertions ? { ...request, system: addSdkOutput(request.system) } : request
+
+const addSdkOutput = (system: System): System => ({
+  ...system,
+  spec: (peer, ...rest) => {
+    const spec = system.spec(peer, ...rest)
+    const { env = {}, settings = {} } = spec
+    const isHelper = system.helpers?.some(({ name }) => name === peer.name)
+    if (isHelper || settings.readOnly || SDK_VARIABLE in env) return spec
+    const texts = [...(settings.texts ?? []), EMPTY_SDK_FILE]
+    return { ...spec, env: { ...env, [SDK_VARIABLE]: SDK_FILE }, settings: { ...settings, texts } }
+  },
+})

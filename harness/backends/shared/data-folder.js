@@ -1,0 +1,15 @@
+/** Finds the folder on which disk faults and wipes act. */
+import { posix } from 'node:path';
+/**
+ * Returns the node's own data folder, or else the first volume that its image declares. If another mount covers that volume, the
+ * node has none: a fault would act on a folder that no process sees.
+ */
+export const chooseDataFolder = ({ dataFolder, settings = {} }, imageVolumes) => {
+    if (dataFolder !== undefined)
+        return dataFolder;
+    const [first] = Object.keys(imageVolumes ?? {});
+    const { volumes = [], binds = [], memoryFolders = {} } = settings;
+    const targets = [...[...volumes, ...binds].map(({ to }) => to), ...Object.keys(memoryFolders)];
+    const isFirst = (target) => posix.resolve('/', target) === posix.resolve('/', first ?? '');
+    return targets.some(isFirst) ? undefined : first;
+};

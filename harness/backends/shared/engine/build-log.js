@@ -1,0 +1,34 @@
+/**
+ * Extracts the failed step and its error lines from a build log. Builders interleave stdout and stderr in any order, so the
+ * last lines alone are not enough.
+ */
+import { stripVTControlCharacters } from 'node:util';
+/** Summarizes why a build failed in one sentence. Returns undefined for an empty log. */
+export const findBuildError = (log) => {
+    const lines = stripVTControlCharacters(log)
+        .split('\n')
+        .map((line) => line.trim())
+        .filter((line) => line !== '' && !NOISE.test(line));
+    const output = lines.slice(lines.findLastIndex((line) => STEP.test(line)) + 1);
+    const ended = output.map((line) => FAILED.exec(line)).findLast((one) => one !== null);
+    const printed = output.filter((line) => !FAILED.test(line));
+    const errors = printed.filter((line) => ERROR.test(line));
+    const why = shorten(errors.length > 0 ? errors : printed.slice(-LINES)).join('; ');
+    if (ended == null)
+        return why || undefined;
+    const [, command = '', code] = ended;
+    const failed = `"${cut(command, 100)}" failed with exit code ${code}`;
+    return why === '' ? failed : `${why} (${failed})`;
+};
+/** The classic builder prints this before each step; BuildKit does not. */
+const STEP = /^Step \d+\/\d+ : /;
+const NOISE = /^(?:---> |Removing intermediate container )/;
+/** Matches a builder's report of a failed command, and captures the command and its exit code. */
+const FAILED = /(?:command|process|running) ['"[](?:\/bin\/sh -c )?(.*)['"\]](?: returned a non-zero code| did not complete successfully: exit code|: exit code): (\d+)/;
+const ERROR = /^E: |\b(?:err(?:or)?s?\b|fatal|fail(?:ed|ure|s)?|panic|cannot|can't|could not|unable|not found|no such|denied|refused|invalid|missing|unresolved|undefined)/i;
+const LINES = 6;
+/** Keeps the first lines, which often name the cause, and the last ones, which often sum up. */
+const shorten = (lines) => (lines.length <= LINES
+    ? lines
+    : [...lines.slice(0, LINES / 2), '…', ...lines.slice(-LINES / 2)]).map((line) => cut(line));
+const cut = (line, maxLength = 200) => line.length <= maxLength ? line : `${line.slice(0, maxLength - 1)}…`;

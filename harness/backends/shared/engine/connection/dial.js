@@ -1,0 +1,96 @@
+/** Opens one connection to an engine, and finds out whether the engine answers and can run schism's containers. */
+import { connect, isIP } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
+import { connect as connectTls } from 'node:tls';
+import { describeEndpoint, UnexpectedResponse } from './advice.ts';
+import { NoEngine } from './endpoint.ts';
+import { SshFailure, SshStream } from './ssh.ts';
+/**
+ * The connect timeout. Docker Desktop takes up to 10 s to wake its VM. For SSH, we let `ssh` time out first (30 s), because
+ * its message is better.
+ */
+const deadlineMs = ({ kind }) => (kind === 'ssh' ? 45000 : 20000);
+/** The oldest API version that schism supports: that of Docker 20.10 and Podman 4. */
+const OLDEST_API = '1.41';
+const openStream = (endpoint) => {
+    if (endpoint.kind === 'socket')
+        return connect(endpoint.path);
+    if (endpoint.kind === 'ssh')
+        return new SshStream(endpoint);
+    // Client requests use these connections, so Nagle's algorithm is off. Keep-alive probes detect a dead host.
+    return openTcp(endpoint).setNoDelay(true).setKeepAlive(true, 10000);
+};
+const openTcp = ({ host, port, tls }) => {
+    if (tls === undefined)
+        return connect({ host, port });
+    const { ca, cert, key, verify } = tls;
+    const name = isIP(host) ? {} : { servername: host };
+    return connectTls({ host, port, ...name, ca, cert, key, rejectUnauthorized: verify });
+};
+/** Gives a stream a limited time to become ready, and destroys it if it does not. */
+const awaitReady = (endpoint, watch) => new Promise((resolve, reject) => {
+    const stream = openStream(endpoint);
+    const ms = deadlineMs(endpoint);
+    const timer = setTimeout(() => settle(new Error(`no answer within ${ms / 1000} s`)), ms);
+    const onClose = () => settle(new Error('the connection was closed without an answer'));
+    const settle = (error) => {
+        clearTimeout(timer);
+        stream.off('close', onClose);
+        if (error === undefined)
+            resolve(stream.off('error', settle));
+        else {
+            stream.destroy();
+            reject(error);
+        }
+    };
+    stream.on('error', settle).on('close', onClose);
+    watch(stream, settle);
+});
+/** Connects to an engine that has already answered a ping. */
+export const dial = (endpoint) => {
+    // Over SSH, ping anyway: a response is the only sign that the login has succeeded.
+    if (endpoint.kind === 'ssh')
+        return dialAndPing(endpoint);
+    const event = endpoint.kind === 'tcp' && endpoint.tls ? 'secureConnect' : 'connect';
+    return awaitReady(endpoint, (stream, settle) => stream.once(event, () => settle()));
+};
+const LOGIN_RETRIES = 4;
+/** Connects and pings the engine. @throws NoEngine if the engine is unsuitable, or else the connection's error */
+export const dialAndPing = async (endpoint) => {
+    for (let retries = 0;; retries++)
+        try {
+            return await ping(endpoint);
+        }
+        catch (error) {
+            // Retry with backoff if a busy sshd has dropped the connection before the login.
+            const isDropped = error instanceof SshFailure && error.message.includes('kex_exchange_identification');
+            if (!isDropped || retries === LOGIN_RETRIES)
+                throw error;
+            await delay(250 * 2 ** retries);
+        }
+};
+const ping = (endpoint) => awaitReady(endpoint, (stream, settle) => {
+    let head = '';
+    const onData = (chunk) => {
+        head += chunk.toString('latin1');
+        const mayBeHttp = 'HTTP/'.startsWith(head.slice(0, 5)) && head.length < 16384;
+        if (mayBeHttp && !head.includes('\r\n\r\n'))
+            return;
+        stream.off('data', onData);
+        settle(findObjection(endpoint, head));
+    };
+    stream.on('data', onData).write('HEAD /_ping HTTP/1.1\r\nHost: localhost\r\n\r\n');
+});
+const findObjection = (endpoint, head) => {
+    const status = /^HTTP\/1\.\d (\d+)/.exec(head)?.[1];
+    const api = /^api-version: *(\S+)/im.exec(head)?.[1];
+    if (api !== undefined && api.localeCompare(OLDEST_API, 'en', { numeric: true }) < 0)
+        return new NoEngine(`the engine at ${describeEndpoint(endpoint)} has API version ${api}, but schism needs ${OLDEST_API}: ` +
+            'upgrade to Docker 20.10, Podman 4, or later');
+    if (/^ostype: *windows/im.test(head))
+        return new NoEngine(`the engine at ${describeEndpoint(endpoint)} runs Windows containers, but schism needs Linux containers: ` +
+            'choose "Switch to Linux containers" in the menu of Docker Desktop');
+    if (status === '200')
+        return undefined;
+    return new UnexpectedResponse(head.split(/\r?\n/)[0], status === undefined ? undefined : Number(status));
+};

@@ -1,0 +1,151 @@
+/**
+ * This process's connection pool for one engine. The first request chooses the engine among the candidates. The choice is
+ * final, so a run never continues on another engine.
+ *
+ * Node's own agent opens a new connection for every request that finds none idle. An SSH login takes far longer than most
+ * requests, so here a request takes whichever comes first: a new connection, or one that another request has released.
+ */
+import { once } from 'node:events';
+import { Agent, get } from 'node:http';
+import { inspect } from 'node:util';
+import { describeEndpoint, explainConnectionError, readErrorCode } from './advice.ts';
+import { dial, dialAndPing } from './dial.ts';
+import { NoEngine } from './endpoint.ts';
+import { MAX_SILENCE_MS, Watchdog } from './watchdog.ts';
+/** Limits concurrent SSH logins. By default, sshd drops connections once 10 logins are pending, from all clients together. */
+const LOGINS_AT_ONCE = 3;
+/** We close idle sockets after this time. If the engine or a proxy closed one first, that could race with a request. */
+const IDLE_MS = 5000;
+/** Every HTTP request goes through `Agent.addRequest`, which Node's types do not declare. */
+const { addRequest } = Agent.prototype;
+/** Emits an error on the request if its response is cut short. dockerode would otherwise wait forever for the rest. */
+const reportBreak = (request, response) => {
+    const report = () => {
+        const error = Object.assign(new Error('the answer broke off'), { code: 'ECONNRESET' });
+        if (request.listenerCount('error') > 0)
+            request.emit('error', error);
+    };
+    // Defer the report, so that Node's own error, such as an abort, is emitted first.
+    response.once('close', () => response.complete || setImmediate(report));
+};
+export class ConnectionPool extends Agent {
+    listCandidates;
+    platform;
+    /** The chosen engine; undefined until a candidate has answered a ping. */
+    endpoint;
+    finding;
+    waiting = [];
+    /** Connections that no request has used yet. */
+    unused = new Set();
+    dialing = 0;
+    watchdog = new Watchdog(this);
+    /** Set for a while after the engine has stopped responding, so that teardown requests fail at once instead of timing out. */
+    silence;
+    constructor(listCandidates, platform) {
+        // Keeping connections open is safe, because idle ones do not prevent the process from exiting.
+        super({ keepAlive: true, timeout: IDLE_MS });
+        this.listCandidates = listCandidates;
+        this.platform = platform;
+        this.on('free', () => this.serve());
+    }
+    /** Keeps `inspect` cheap. dockerode inspects the HTTP agent on every request, even when its debug log is off. */
+    [inspect.custom]() {
+        return 'Pool';
+    }
+    /** Finds the engine. Only success is cached, because the user may start the engine later. @throws NoEngine */
+    find() {
+        this.finding ??= this.tryCandidates().catch((error) => {
+            this.finding = undefined;
+            throw error;
+        });
+        return this.finding;
+    }
+    async tryCandidates() {
+        const failures = [];
+        for (const endpoint of this.listCandidates())
+            try {
+                this.keep(await dialAndPing(endpoint));
+                this.endpoint = endpoint;
+                return endpoint;
+            }
+            catch (error) {
+                failures.push({ endpoint, error });
+            }
+        // Report the most informative failure: an engine that rejects us, then a stale socket, then a missing one.
+        const rank = (error) => ['ECONNREFUSED', 'ENOENT'].indexOf(readErrorCode(error));
+        const { endpoint, error } = failures.toSorted((a, b) => rank(a.error) - rank(b.error))[0];
+        throw this.describe(endpoint, error);
+    }
+    describe(endpoint, error) {
+        return error instanceof NoEngine
+            ? error
+            : new NoEngine(explainConnectionError(endpoint, error, this.platform));
+    }
+    keep(connection) {
+        const forget = () => void this.unused.delete(connection);
+        connection.unref();
+        connection.setTimeout(IDLE_MS, () => this.unused.delete(connection) && connection.destroy());
+        connection.on('error', forget).on('end', forget).on('close', forget);
+        this.unused.add(connection);
+        this.watchdog.add(connection);
+    }
+    async ping() {
+        const request = get({ agent: this, socketPath: 'engine', path: '/_ping' });
+        const [response] = await once(request, 'response');
+        response.resume();
+    }
+    giveUp() {
+        this.silence = new NoEngine(`the engine at ${describeEndpoint(this.endpoint)} has not answered for ${MAX_SILENCE_MS / 1000} s; restart it`);
+        setTimeout(() => {
+            this.silence = undefined;
+        }, MAX_SILENCE_MS).unref();
+        this.failWaiting(this.silence);
+        return this.silence;
+    }
+    addRequest(request, options) {
+        request.once('response', (response) => reportBreak(request, response));
+        this.waiting.push({ request, options });
+        this.serve();
+    }
+    /** Gives Node a connection from `unused`. `serve` passes a request to Node only when a connection is available. */
+    createConnection() {
+        const [connection] = this.unused;
+        this.unused.delete(connection);
+        return connection.ref();
+    }
+    countIdle() {
+        const free = Object.values(this.freeSockets).flat();
+        return this.unused.size + free.filter((socket) => !socket.destroyed).length;
+    }
+    failWaiting(error) {
+        for (const { request } of this.waiting.splice(0))
+            Reflect.apply(request.onSocket, request, [undefined, error]);
+    }
+    serve() {
+        if (this.silence !== undefined)
+            this.failWaiting(this.silence);
+        while (this.waiting.length > 0 && this.countIdle() > 0) {
+            const { request, options } = this.waiting.shift();
+            addRequest.call(this, request, options);
+        }
+        const kind = this.endpoint?.kind;
+        const max = kind === undefined ? 1 : kind === 'ssh' ? LOGINS_AT_ONCE : Number.POSITIVE_INFINITY;
+        while (this.dialing < Math.min(this.waiting.length, max))
+            void this.connect();
+    }
+    async connect() {
+        const { endpoint } = this;
+        this.dialing++;
+        try {
+            if (endpoint === undefined)
+                await this.find();
+            else
+                this.keep(await dial(endpoint));
+        }
+        catch (error) {
+            this.failWaiting(endpoint === undefined ? error : this.describe(endpoint, error));
+        }
+        this.dialing--;
+        this.serve();
+    }
+}

@@ -1,0 +1,59 @@
+/** Tests which files of a folder go into the build context. */
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { extract } from 'tar-stream'
+import { afterAll, expect, test } from 'vitest'
+import { createRunFolder } from '../../../../results/store.ts'
+import { packContext } from './context.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'schism-context-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+const write = (path: string, text = path): void => {
+  mkdirSync(dirname(join(folder, path)), { recursive: true })
+  writeFileSync(join(folder, path), text)
+}
+
+const sent = async (files: Readonly<Record<string, string>> = {}) => {
+  const unpack = extract()
+  packContext(folder, { dockerfile: 'Dockerfile', files }).pipe(unpack as never)
+  const found: Record<string, string> = {}
+  for await (const entry of unpack) {
+    const chunks: Buffer[] = []
+    for await (const chunk of entry) chunks.push(chunk as Buffer)
+    found[entry.header.name] = entry.header.linkname ?? Buffer.concat(chunks).toString()
+    expect([entry.header.uid, entry.header.gid]).toEqual([0, 0])
+  }
+  return found
+}
+
+test('the context has all files that are not ignored, with the given replacements', async () => {
+  for (const path of ['Dockerfile', 'src/a.js', 'src/b.log', 'src/keep.log', 'empty.txt'])
+    write(path)
+  write('empty.txt', '')
+  write('.dockerignore', 'Dockerfile\n**/*.log\n!src/keep.log\n')
+  mkdirSync(join(folder, 'void'))
+  symlinkSync('src', join(folder, 'link'))
+  expect(await sent({ 'src/a.js': 'other' })).toEqual({
+    Dockerfile: 'Dockerfile',
+    'empty.txt': '',
+    link: 'src',
+    src: '',
+    void: '',
+    'src/a.js': 'other',
+    'src/keep.log': 'src/keep.log',
+    '.dockerignore': 'Dockerfile\n**/*.log\n!src/keep.log\n',
+  })
+})
+
+test('the context omits the results of schism, so a run does not change it', async () => {
+  const before = await sent()
+  const run = createRunFolder(join(folder, 'results', 'runs'), 'first')
+  writeFileSync(join(run, 'run.json'), '{}')
+  mkdirSync(join(folder, 'out'))
+  writeFileSync(join(folder, 'out', 'ci.json'), '{}')
+  expect(await sent()).toEqual(before)
+  write('results/own.txt')
+  expect(Object.keys(await sent())).toContain('results/own.txt')
+})

@@ -1,0 +1,68 @@
+/**
+ * Builds an image from a user's folder with the engine's BuildKit. A `# syntax=…` line names a parser that would have to be
+ * pulled from a registry. To avoid that, we first try the built-in parser, then the built-in parser with newer syntax
+ * translated (dialect.ts), and only then the named parser.
+ */
+import { readFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { isAbsolute, relative, resolve, sep } from 'node:path';
+import { EnvironmentError, messageOf } from '../../../base/errors.ts';
+import { buildImage } from './build.ts';
+import { packContext } from './context.ts';
+import { translateDockerfile, withoutSyntaxLine } from './dialect.ts';
+import { labelKeys } from './labels.ts';
+/** The Dockerfile's name in the build context, if it is outside the folder or given as text. */
+const OWN_DOCKERFILE = '.schism.dockerfile';
+/** Builds an image from a folder, serving its secrets meanwhile. @throws EnvironmentError with the builder's error output */
+export const buildFolder = async (engine, build, naming) => {
+    // Loaded on demand: gRPC is slow to start.
+    const { openSession } = await import('./session.ts');
+    const session = await openSession(engine, build.secrets);
+    try {
+        return await buildIn(engine, build, { ...naming, session: session?.id });
+    }
+    finally {
+        session?.close();
+    }
+};
+const buildIn = async (engine, { folder, dockerfile, text, args, target, hosts }, naming) => {
+    const path = relative(folder, resolve(folder, dockerfile));
+    const isInside = text === undefined && !path.startsWith('..') && !isAbsolute(path);
+    const dockerfilePath = isInside ? path.replaceAll(sep, '/') : OWN_DOCKERFILE;
+    const written = text ?? (await readFile(resolve(folder, dockerfile), 'utf8'));
+    const buildWith = (content, more = {}) => buildImage(engine, packContext(folder, {
+        dockerfile: dockerfilePath,
+        files: { ...more, [dockerfilePath]: content },
+    }), {
+        ...naming,
+        args,
+        target,
+        hosts,
+        dockerfile: dockerfilePath,
+        buildKit: true,
+        labels: { [labelKeys.folder]: folder, [labelKeys.host]: hostname() },
+    });
+    const plain = withoutSyntaxLine(written);
+    const translate = async () => {
+        const { text: content, files } = translateDockerfile(plain);
+        return buildWith(content, files);
+    };
+    try {
+        return await buildWith(plain).catch(onSyntaxError(translate));
+    }
+    catch (problem) {
+        if (plain === written)
+            throw problem;
+        return onSyntaxError(() => buildWith(written).catch((error) => {
+            // The named parser could not be pulled, so report the earlier syntax error.
+            throw /\/manifests\//.test(messageOf(error)) ? problem : error;
+        }))(problem);
+    }
+};
+/** Falls back to `next` if the builder did not understand the Dockerfile. Other build errors are rethrown. */
+const onSyntaxError = (next) => (error) => {
+    const isSyntax = /parse error|unknown (flag|instruction)|here-document/i.test(messageOf(error));
+    if (error instanceof EnvironmentError && !isSyntax)
+        throw error;
+    return next();
+};

@@ -1,0 +1,165 @@
+/**
+ * Provides the images of the system under test and of the agent. Packages are installed on a Debian base image, references
+ * are pulled, and folders are built. If two processes build the same image concurrently, both do the work and produce the
+ * same tag.
+ */
+import { EnvironmentError, messageOf } from '../../../base/errors.ts';
+import { installNpmPackages, listPinnedPackages } from '../../../base/npm.ts';
+import { defaultRelease } from './apt-sources.ts';
+import { packEntries } from './archive.ts';
+import { ensureBaseImage, findImageId } from './base-image.ts';
+import { buildImage } from './build.ts';
+import { buildFromConda, renderCondaRecipe } from './conda.ts';
+import { packContext } from './context.ts';
+import { agentPackages, baseImage, computeImageTag, renderDockerfile } from './dockerfile.ts';
+import { buildFolder } from './folder.ts';
+import { labelKeys } from './labels.ts';
+import { buildFromNpm, renderNpmDockerfile } from './npm.ts';
+import { findCondaFiles, NOT_PINNED, readPins } from './pins.ts';
+import { checkEmulation, chooseImageSources, findArchitecture, toCondaPlatform, } from './processor.ts';
+import { pullImage } from './pull.ts';
+import { restoreImage, saveImage } from './saved-images.ts';
+/** Builds or pulls the missing images. @param members all nodes and helpers of the run */
+export const prepareImages = async (engine, request, members) => {
+    const { systemName } = request;
+    const processor = await findArchitecture(engine);
+    // Fail on an unavailable image before the first build, which may take minutes.
+    const sources = chooseImageSources(request, members, processor);
+    const known = new Map();
+    const prepare = (image) => {
+        const key = JSON.stringify(image);
+        const found = known.get(key) ?? prepareNew(image);
+        known.set(key, found);
+        return found;
+    };
+    const prepareNew = (image) => {
+        if ('reference' in image)
+            return ensurePulled(engine, image.reference, request);
+        if ('packages' in image)
+            return ensureDebianImage(engine, systemName, image, request);
+        if ('modules' in image)
+            return ensureWithModules(engine, systemName, image, request);
+        if ('conda' in image || 'npm' in image)
+            return ensureDownloaded(engine, systemName, image, request);
+        return buildFromFolder(engine, systemName, image.build, request);
+    };
+    // Build the agent first, so that the parallel builds below find the base image ready.
+    const agent = await ensureDebianImage(engine, 'agent', { packages: agentPackages }, request);
+    const images = await Promise.all(sources.ofMembers.map(prepare));
+    await checkEmulation(engine, images, processor, request);
+    const byName = new Map(members.map(({ name }, at) => [name, images[at]]));
+    const byVersion = new Map();
+    for (const [step, source] of sources.ofSteps)
+        byVersion.set(step, await prepare(source));
+    return {
+        agent,
+        of: ({ name }) => byName.get(name),
+        ofVersion: (version) => byVersion.get(version),
+        all: [agent, ...images, ...byVersion.values()],
+    };
+};
+/** The agent's image if it is already built. */
+export const findAgentImage = async (engine, baseId) => findImageId(engine, computeImageTag('agent', renderDockerfile({ packages: agentPackages }), baseId));
+const ensurePulled = async (engine, name, { progress, signal }) => {
+    const known = await findImageId(engine, name);
+    if (known !== undefined)
+        return { name, id: known };
+    progress(`image ${name}: pulling`);
+    await pullImage(engine, name, signal);
+    const id = await findImageId(engine, name);
+    if (id === undefined)
+        throw new EnvironmentError(`image ${name} was pulled but is not there`);
+    return { name, id };
+};
+export const ensureDebianImage = async (engine, label, image, request) => {
+    const { release = defaultRelease } = image;
+    if (release === 'sid')
+        return ensureSaved(engine, label, image, request);
+    const baseId = await ensureBaseImage(engine, release, request.progress, request.signal);
+    const name = computeImageTag(label, renderDockerfile(image), baseId);
+    const known = await findImageId(engine, name);
+    if (known !== undefined)
+        return { name, id: known };
+    return installPackages(engine, image, { name, labels: { [labelKeys.base]: baseId } }, request);
+};
+const installPackages = (engine, image, options, { progress, signal }) => {
+    progress(`image ${options.name}: building with ${image.packages.join(', ')}`);
+    const context = packEntries([{ header: { name: 'Dockerfile' }, text: renderDockerfile(image) }]);
+    return buildImage(engine, context, { ...options, args: {}, signal });
+};
+/**
+ * Builds an image of Debian sid and saves it to a file, because sid's packages soon vanish from the mirror. The tag does not
+ * depend on the base image, which changes often.
+ */
+const ensureSaved = async (engine, label, image, request) => {
+    const { progress, signal } = request;
+    // The tag depends on the architecture, because all engines share one folder of saved images.
+    const processor = await findArchitecture(engine);
+    const name = computeImageTag(label, renderDockerfile(image), processor === 'amd64' ? 'saved' : processor);
+    if ((await findImageId(engine, name)) === undefined)
+        await restoreImage(engine, name);
+    const known = await findImageId(engine, name);
+    if (known !== undefined)
+        return { name, id: known };
+    await ensureBaseImage(engine, 'sid', progress, signal);
+    const built = await installPackages(engine, image, { name, labels: {} }, request);
+    await saveImage(engine, name).then((file) => progress(`image ${name}: saved to ${file}`), (error) => progress(`image ${name}: could not be saved: ${messageOf(error)}`));
+    return built;
+};
+/** Builds an image from packages that this machine downloads. */
+const ensureDownloaded = async (engine, label, image, request) => {
+    const { progress, signal } = request;
+    const baseId = await ensureBaseImage(engine, defaultRelease, progress, signal);
+    const from = 'debian' in image
+        ? (await ensureDebianImage(engine, label, { packages: image.debian }, request)).name
+        : baseImage;
+    const download = 'npm' in image
+        ? describeNpm(from, image.npm)
+        : describeConda(from, image.conda, await findArchitecture(engine));
+    const name = computeImageTag(label, download.recipe, baseId);
+    const known = await findImageId(engine, name);
+    if (known !== undefined)
+        return { name, id: known };
+    progress(`image ${name}: building with ${download.source}${download.isPinned ? '' : ` ${NOT_PINNED}`}`);
+    return download.build(engine, { name, labels: { [labelKeys.base]: baseId }, signal });
+};
+/** Adds npm packages to an image from conda-forge. All systems share that image, because it is the larger part. */
+const ensureWithModules = async (engine, label, { modules = { versions: {} }, ...image }, request) => {
+    const { progress, signal } = request;
+    const base = await ensureDownloaded(engine, 'node', image, request);
+    const Dockerfile = `FROM ${base.name}\n# ${JSON.stringify(modules)}\nCOPY node_modules /opt/node_modules\n`;
+    const name = computeImageTag(label, Dockerfile, base.id);
+    const known = await findImageId(engine, name);
+    if (known !== undefined)
+        return { name, id: known };
+    const folder = await installNpmPackages(modules, request);
+    progress(`image ${name}: building with ${listPinnedPackages(modules).join(', ')}`);
+    const context = packContext(folder, { dockerfile: 'Dockerfile', files: { Dockerfile } });
+    return buildImage(engine, context, { name, labels: {}, args: {}, signal });
+};
+const describeNpm = (base, name) => {
+    const npm = { name, digest: readPins().npm[name] };
+    const dockerfile = renderNpmDockerfile(base, npm);
+    return {
+        source: `${name} from npm`,
+        isPinned: npm.digest !== undefined,
+        recipe: dockerfile,
+        build: (engine, options) => buildFromNpm(engine, npm, dockerfile, options),
+    };
+};
+const describeConda = (base, packages, processor) => {
+    const conda = { packages, files: findCondaFiles(packages, toCondaPlatform(processor)) };
+    return {
+        source: `${packages.join(', ')} from conda-forge`,
+        isPinned: conda.files !== undefined,
+        recipe: renderCondaRecipe(base, conda),
+        build: (engine, options) => buildFromConda(engine, conda, base, options),
+    };
+};
+/** Always builds, and relies on the engine's cache to skip unchanged steps. */
+const buildFromFolder = (engine, label, build, { progress, signal }) => {
+    const { folder, dockerfile, args, target, text } = build;
+    const name = computeImageTag(`own-${label}`, JSON.stringify([dockerfile, text, args, target]), folder);
+    progress(`image ${name}: building from ${folder}`);
+    return buildFolder(engine, build, { name, signal });
+};

@@ -1,0 +1,42 @@
+/** Builds images from npm packages that contain a server, for versions that neither Debian nor conda-forge offers. */
+import { createHash } from 'node:crypto';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { EnvironmentError, UsageError } from '../../../base/errors.ts';
+import { runNpm } from '../../../base/npm.ts';
+import { withTempFolder } from '../../../base/temp-folder.ts';
+import { buildImage } from './build.ts';
+import { packContext } from './context.ts';
+/**
+ * Renders a Dockerfile that unpacks an npm package. npm packages contain no symlinks, so `ldconfig` restores the libraries'
+ * links.
+ */
+export const renderNpmDockerfile = (base, { name, digest = '' }) => {
+    if (!/^(@[\w.-]+\/)?\w[\w.-]*@\d[\w.-]*$/.test(name))
+        throw new UsageError(`image.npm: found ${name}, expected NAME@VERSION`);
+    return (`FROM ${base}\n# ${name} ${digest}\nADD *.tgz /opt/\nRUN chmod -R a+rX /opt ` +
+        `&& find /opt/package -name lib -exec ldconfig -n {} +\n`);
+};
+/**
+ * Downloads a package with this machine's npm, without running its scripts.
+ * @throws EnvironmentError if the download fails or its digest does not match
+ */
+export const downloadFromNpm = async ({ name, digest }, folder, signal) => {
+    await runNpm(name, ['pack', name], folder, signal);
+    if (digest === undefined)
+        return;
+    for (const file of await readdir(folder)) {
+        const content = await readFile(join(folder, file));
+        const found = `sha512-${createHash('sha512').update(content).digest('base64')}`;
+        if (found !== digest)
+            throw new EnvironmentError(`${name}: the download has the digest ${found}, expected ${digest}`);
+    }
+};
+export const buildFromNpm = (engine, npm, dockerfile, options) => withTempFolder(async (folder) => {
+    await downloadFromNpm(npm, folder, options.signal);
+    const context = packContext(folder, {
+        dockerfile: 'Dockerfile',
+        files: { Dockerfile: dockerfile },
+    });
+    return buildImage(engine, context, { ...options, args: {} });
+});

@@ -1,0 +1,64 @@
+/** Where the nodes of a user's program run: as plain processes in real time (`real-time.ts`), or on virtual time. */
+import type { Clock } from '../../../base/clock.ts'
+import type { ContactMonitor } from '../../cluster.ts'
+
+export interface ProgramExit {
+  readonly code: number | null
+  readonly signal: string | null
+  readonly isOutOfMemory: boolean
+  /** Whether a fault has killed the program. */
+  readonly isPlanned?: boolean
+  /** Whether a fault has made its disk return errors, after which a correct program may exit. */
+  readonly hadDiskErrors?: boolean
+}
+
+export interface ProgramListener {
+  onOutput(text: string): void
+  onErrorOutput(text: string): void
+  onStartFailure(reason: string): void
+  /** Called after the last output. */
+  onExit(exit: ProgramExit): void
+}
+
+/** A started program. Its methods act on all its descendants, too. */
+export interface ProgramProcess {
+  /** Undefined if the program could not be started. */
+  readonly pid: number | undefined
+  /** The input that waits for the program to read it. */
+  countUnreadBytes(): number
+  write(text: string): void
+  /** Asks the program to exit. */
+  terminate(): void
+  kill(): void
+  pause(): void
+  resume(): void
+  isPaused(): Promise<boolean>
+}
+
+export interface ProgramHost {
+  /** The run's clock. */
+  readonly clock: Clock
+  /** Describes the host in reports. */
+  readonly facts: Readonly<Record<string, string>>
+  /** Absent if the host can run every program. */
+  readonly contact?: ContactMonitor
+  /** Names what a program lacks on this host. It follows the message about a node that may have failed for that reason. */
+  readonly sandboxHint?: string
+  /** Whether the message about a node's failure mentions something that programs lack on this host. */
+  readonly blamesSandbox?: (message: string) => boolean
+  /** Ends the run without a verdict. Absent if programs see the whole machine. */
+  readonly giveUp?: (reason: string) => void
+  /** The listener gets a new seed if the run branches. */
+  onBranch?(listener: (seed: number) => void): void
+  /** The load per core. Absent if the load cannot affect a run. */
+  readLoad?(): number
+  /** Like `clock.after`, but it may be up to a millisecond late, and never polls. */
+  setAlarm(ns: number, callback: () => void): () => void
+  /** The folder in which a node may keep data across restarts, as a path for this process. */
+  locateData(node: string): string
+  /** The file in which a node's Antithesis SDK writes its records, as a path for this process. */
+  locateAssertions(node: string): string
+  start(node: string, listener: ProgramListener): ProgramProcess
+  /** Kills the programs, and removes their data. */
+  close(): Promise<void>
+}

@@ -1,0 +1,153 @@
+/**
+ * Polls the system's own readiness check until it passes. Fails early if a node's process exits, because nothing would
+ * restart it. The error names the suspect nodes and quotes their logs.
+ */
+import { findLoggedError } from '../../../checkers/shared/log-patterns.ts';
+import { milliseconds, sleep } from '../../base/clock.ts';
+import { BrokenClient, messageOf, NotReady, UsageError } from '../../base/errors.ts';
+const POLL_MS = 50;
+/** With `backsOff`, the pause between checks grows to this share of the time waited so far, up to `MAX_POLL_MS`. */
+const BACK_OFF_SHARE = 0.05;
+const MAX_POLL_MS = 1000;
+/** How often to check whether a node has exited. */
+const INSPECTION_MS = 1000;
+/**
+ * Records which nodes' endpoints the readiness check looks up. A check that hangs, or fails with "fetch failed", names no
+ * node, so the nodes that it contacted last are the best guess.
+ */
+export class ContactedNodeTracker {
+    /** The nodes in the latest synchronous batch of look-ups. */
+    last = new Set();
+    isAsking = false;
+    watch(node) {
+        const endpoint = (port) => {
+            if (!this.isAsking) {
+                this.isAsking = true;
+                this.last = new Set();
+                queueMicrotask(() => {
+                    this.isAsking = false;
+                });
+            }
+            this.last.add(node.name);
+            return node.endpoint(port);
+        };
+        return { ...node, endpoint };
+    }
+}
+/**
+ * Waits until the system passes its readiness check.
+ * @throws NotReady at the deadline or when a node exits; UsageError or BrokenClient if it can never become ready
+ */
+export const awaitReady = async (request) => {
+    const { deadlineMs, signal, isStart } = request;
+    const over = new AbortController();
+    const either = AbortSignal.any([signal, over.signal]);
+    const cancelDeadline = request.clock.after(milliseconds(deadlineMs), () => over.abort());
+    // Watch for exits concurrently, because a check against a dead node may hang until the deadline.
+    const asking = pollReadiness(request, either);
+    const inspecting = watchForExits(request, either).then(() => asking);
+    const failure = await Promise.race([asking, inspecting]).finally(() => {
+        cancelDeadline();
+        over.abort();
+    });
+    signal.throwIfAborted();
+    if (failure !== undefined) {
+        await throwIfNodeExited(request);
+        throw await explainFailure(request, failure);
+    }
+    // A node that the check never contacts, such as a worker, may have exited even though the check passes.
+    if (isStart)
+        await throwIfNodeExited({ ...request, helpers: [] });
+};
+/** Repeats the readiness check. Returns undefined once it passes, or the last failure when the signal aborts. */
+const pollReadiness = async ({ ask, askedNodes, clock, backsOff }, signal) => {
+    const begun = clock.now();
+    let failure;
+    while (!signal.aborted) {
+        const reason = await checkReadiness(ask, signal);
+        if (reason === undefined)
+            return undefined;
+        // Keep the previous failure: this check was cut short by the deadline, so its error explains nothing.
+        if (signal.aborted)
+            break;
+        failure = { reason, asked: askedNodes?.last };
+        const grown = backsOff ? Math.round(BACK_OFF_SHARE * (clock.now() - begun)) : 0;
+        const pause = Math.max(milliseconds(POLL_MS), Math.min(grown, milliseconds(MAX_POLL_MS)));
+        await sleep(clock, pause, signal);
+    }
+    return failure ?? { reason: NO_ANSWER, asked: askedNodes?.last };
+};
+const watchForExits = async (request, signal) => {
+    for (;;) {
+        await sleep(request.clock, milliseconds(INSPECTION_MS), signal);
+        if (signal.aborted)
+            return;
+        await throwIfNodeExited(request);
+    }
+};
+/** Throws if a node has exited. A helper counts only during the first start, and only with a nonzero exit code. */
+const throwIfNodeExited = async (request) => {
+    const { nodes, helpers = [], isStart, systemName } = request;
+    const states = await Promise.all([...(isStart ? helpers : []), ...nodes].map(async (node) => {
+        const code = await node.readExitCode();
+        return { node, code, hasFailed: code !== undefined && (code !== 0 || nodes.includes(node)) };
+    }));
+    const ended = states.filter(({ hasFailed }) => hasFailed);
+    if (ended.length === 0)
+        return;
+    const names = ended.map(({ node, code }) => `${node.name} (exit code ${code})`);
+    const reason = `${names.join(', ')} ended`;
+    const log = await quoteLogs(ended.map(({ node }) => node));
+    throw new NotReady(`${systemName} is not ready: ${reason}`, reason, log);
+};
+/** Quotes the logs of the nodes that the reason mentions, or else of those contacted last, or else of all nodes. */
+const explainFailure = async ({ nodes, helpers = [], systemName, deadlineMs }, { reason, asked }) => {
+    const all = [...nodes, ...helpers];
+    const words = reason.split(/[^\w.-]+/).map((word) => word.replace(/\.+$/, ''));
+    const named = all.filter(({ name }) => words.includes(name));
+    const addressed = all.filter(({ address }) => words.includes(address));
+    const guessed = addressed.length > 0 ? addressed : all.filter(({ name }) => asked?.has(name));
+    const suspects = [named, guessed].find(({ length }) => length > 0) ?? all;
+    const names = guessed.map(({ name }) => name).join(', ');
+    const hint = suspects === guessed ? ` (last asked: ${names})` : '';
+    const summary = `${systemName} is not ready after ${deadlineMs / 1000} s: ${reason}${hint}`;
+    return new NotReady(summary, reason, await quoteLogs(suspects));
+};
+const NO_ANSWER = 'it did not answer';
+/**
+ * Runs the check once. Returns undefined if the system is ready, and otherwise the reason. Returns early on abort.
+ * @throws UsageError or BrokenClient if the system will never be ready
+ */
+const checkReadiness = (ask, signal) => new Promise((resolve, reject) => {
+    const interrupt = () => resolve(NO_ANSWER);
+    signal.addEventListener('abort', interrupt);
+    ask(signal)
+        .then(() => resolve(undefined), (error) => error instanceof UsageError || error instanceof BrokenClient
+        ? reject(error)
+        : resolve(describeError(error)))
+        .finally(() => signal.removeEventListener('abort', interrupt));
+});
+/** Formats an error with its cause, which is where `fetch` reports the address and the socket error. */
+const describeError = (error) => {
+    const message = messageOf(error);
+    const cause = error instanceof Error && error.cause instanceof Error ? messageOf(error.cause) : '';
+    return message.includes(cause) ? message : `${message}: ${cause}`;
+};
+/** How many log lines to quote: the total for all suspect nodes, and the minimum per node. */
+const QUOTED_LINES = { inAll: 20, each: 3 };
+/** How many lines to search for an error. A long stack trace may follow it. */
+const LINES_TO_SEARCH = 200;
+/** Quotes each node's last log lines, prefixed with its name. An error from earlier in the log is quoted first. */
+export const quoteLogs = async (nodes) => {
+    const count = Math.max(QUOTED_LINES.each, Math.floor(QUOTED_LINES.inAll / nodes.length));
+    const quotes = await Promise.all(nodes.map(async (node) => {
+        const lines = await node.readLastLines(LINES_TO_SEARCH);
+        if (lines.length === 0)
+            return [`${node.name} printed nothing`];
+        const last = lines.slice(-count);
+        const error = findLoggedError(lines, false)?.logLine;
+        const isHidden = error !== undefined && !last.some((line) => line.includes(error));
+        return [...(isHidden ? [error, '…'] : []), ...last].map((line) => `${node.name}: ${line}`);
+    }));
+    return quotes.flat();
+};

@@ -1,0 +1,115 @@
+import { maskSecrets } from './secrets.ts';
+/** Thrown by a client if the operation certainly did not happen and never will. Completes it as `fail`. */
+export class DefiniteError extends Error {
+    name = 'DefiniteError';
+}
+/**
+ * Thrown by a client if the system refused the operation and returned the current value: `value` completes the
+ * operation as `fail` and counts as an observation (a failed compare-and-set is also a read).
+ */
+export class Refused extends DefiniteError {
+    value;
+    constructor(value) {
+        super('refused');
+        this.value = value;
+    }
+}
+/**
+ * Thrown by a client if the system answered with something that no client wrote, or in the wrong form: text in a
+ * register of integers, for example. The run then has the anomaly `malformed-answer`. An error status or a broken
+ * connection is an ordinary error. The operation is indeterminate, unless this is the `cause` of a `DefiniteError`.
+ * @example throw new MalformedAnswer(body, 'a list of integers')
+ */
+export class MalformedAnswer extends Error {
+    name = 'MalformedAnswer';
+    constructor(answer, expected) {
+        super(`${quoteAnswer(answer)}, expected ${expected}`);
+    }
+}
+const QUOTED_ANSWER = 160;
+const quoteAnswer = (answer) => {
+    // NaN, infinities and BigInts become strings, because `JSON.stringify` would write null for them or throw.
+    const json = JSON.stringify(answer, (_, value) => typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))
+        ? String(value)
+        : value) ?? 'nothing';
+    // Mask before truncating, because a truncated secret would no longer be recognized.
+    const text = maskSecrets(json);
+    const half = QUOTED_ANSWER / 2;
+    return text.length <= QUOTED_ANSWER ? text : `${text.slice(0, half)}…${text.slice(-half)}`;
+};
+/**
+ * An infrastructure failure: the machine, the container engine or a fault did not work as the run needs. Exit code
+ * 253.
+ */
+export class EnvironmentError extends Error {
+    kind;
+    name = 'EnvironmentError';
+    /** @param kind the category of the failure, which selects the advice that reports give */
+    constructor(message, kind = 'infrastructure') {
+        super(message);
+        this.kind = kind;
+    }
+}
+/**
+ * Thrown by a client that is itself broken, whatever the tested system does. The operation is indeterminate (`info`),
+ * and the run ends, because further operations would say nothing about the system.
+ */
+export class BrokenClient extends EnvironmentError {
+}
+/**
+ * The system does not serve requests. At the start of a run this is an infrastructure failure; at the end it is an
+ * observation.
+ */
+export class NotReady extends EnvironmentError {
+    summary;
+    reason;
+    log;
+    /**
+     * @param reason the system's own error message
+     * @param log the last log lines of the failing nodes, each prefixed with its node's name; appended to the message
+     */
+    constructor(summary, reason = summary, log = []) {
+        super([summary, ...log].join('\n  '), 'not-ready');
+        this.summary = summary;
+        this.reason = reason;
+        this.log = log;
+    }
+}
+/** A fault could not be injected, or there is no evidence that it took effect. */
+export class FaultWithoutEffect extends EnvironmentError {
+    constructor(message) {
+        super(message, 'fault-failed');
+    }
+}
+/** The reason with which Ctrl-C aborts a command's signal. */
+export class Interrupted extends Error {
+    message = 'interrupted';
+}
+/**
+ * Unusable input from the user: one line that names the place, what was found and what was expected. Exit code 254.
+ */
+export class UsageError extends Error {
+    name = 'UsageError';
+}
+/** The message of any thrown value, on one line. */
+export const messageOf = (error) => (error instanceof Error ? error.message : String(error)).replaceAll(/\s*\n\s*/g, '; ');
+/**
+ * Returns an error's message, including its code (such as `ECONNREFUSED`). The code shows whether the operation may have
+ * happened.
+ */
+export const codedMessageOf = (error) => {
+    const message = messageOf(error);
+    const { code } = Object(error);
+    const isCode = typeof code === 'string' || typeof code === 'number';
+    return isCode && !message.includes(String(code)) ? `${code}: ${message}` : message;
+};
+/** Runs `work` and returns its error message, if any. */
+export const catchMessages = (work) => {
+    try {
+        work();
+        return [];
+    }
+    catch (error) {
+        return [messageOf(error)];
+    }
+};

@@ -1,0 +1,33 @@
+/**
+ * Filters everything that the process prints, whether it comes from schism, a library, a worker thread or a user's file.
+ * Secrets are masked, and only the colour codes that schism uses reach the terminal.
+ */
+import chalk from 'chalk';
+import { maskSecrets } from './secrets.ts';
+/** Bold, dim and foreground colours are safe: they cannot hide text or move the cursor. */
+const COLOUR = String.raw `\x1b\[(?:1|2|22|3[1-69])m`;
+const COLOUR_OR_CONTROL = new RegExp(String.raw `(${COLOUR})|(?!\t|\r?\n)\p{Cc}`, 'gu');
+/** Escapes control characters as JSON does, so that JSON and EDN keep their meaning. */
+const escapeControls = (text) => text.replace(COLOUR_OR_CONTROL, (found, colour) => {
+    if (colour !== undefined)
+        return chalk.level > 0 ? colour : '';
+    return `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`;
+});
+const unguarded = new WeakMap();
+/** Filters standard output and standard error from now on. */
+export const guardOutput = () => {
+    for (const stream of [process.stdout, process.stderr]) {
+        const write = stream.write.bind(stream);
+        const guarded = (chunk, ...rest) => {
+            const text = typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString();
+            return write(escapeControls(maskSecrets(text)), ...rest);
+        };
+        unguarded.set(guarded, write);
+        stream.write = guarded;
+    }
+};
+/** Bypasses the filter, for schism's own cursor movements and for streams that must arrive byte for byte. */
+export const writeUnguarded = (stream, chunk) => {
+    const write = unguarded.get(stream.write) ?? stream.write.bind(stream);
+    write(chunk);
+};

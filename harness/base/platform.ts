@@ -1,0 +1,190 @@
+/**
+ * Hides how child processes differ between Linux, macOS and Windows. `results/platform.ts` does the same for paths and
+ * files.
+ *
+ * On Linux and macOS each child leads a process group, so that Ctrl-C does not reach it and one signal reaches all its
+ * descendants. Windows has neither groups nor signals. There a child gets its own hidden console, `taskkill` kills its
+ * process tree, and Node kills it when its parent dies.
+ */
+import {
+  type ChildProcess,
+  type ChildProcessWithoutNullStreams,
+  execFile,
+  fork,
+  spawn,
+} from 'node:child_process'
+import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { basename, delimiter, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { isWindows } from '../../results/platform.ts'
+import { catchMessages } from './errors.ts'
+
+/** Whether a process can be paused, and can be asked to end by a signal. */
+export const hasSignals = !isWindows
+
+/** Why this host cannot run the deterministic machine or the supervisor; undefined if it can. */
+export const whyNotLinuxOnX64 = (): string | undefined =>
+  process.platform === 'linux' && process.arch === 'x64'
+    ? undefined
+    : `needs Linux on x86-64, found ${process.platform} on ${process.arch}`
+
+/** Options of `spawn` for a child that `killTree` ends. On Windows, `detached` would open a console window. */
+export const processGroupOptions = { detached: !isWindows, windowsHide: true } as const
+
+type Child = Pick<ChildProcess, 'pid' | 'exitCode' | 'signalCode'>
+
+/** Signals a child and its descendants. Does nothing without `hasSignals`, or if they have ended. */
+export const signalTree = ({ pid }: Child, signal: NodeJS.Signals): void => {
+  if (hasSignals && pid !== undefined) catchMessages(() => process.kill(-pid, signal))
+}
+
+/** Kills a child and its descendants. The child then emits `exit`. */
+export const killTree = (child: Child): void => {
+  signalTree(child, 'SIGKILL')
+  // Kill by process ID only while the child is still running, because Windows reuses IDs quickly.
+  const isRunning = (): boolean => child.exitCode === null && child.signalCode === null
+  const { pid } = child
+  if (hasSignals || pid === undefined || !isRunning()) return
+  // Use the full path, because Windows looks for a command in the working directory first.
+  const taskkill = join(process.env.SystemRoot ?? 'C:\\Windows', 'System32', 'taskkill.exe')
+  execFile(taskkill, ['/pid', `${pid}`, '/t', '/f'], { windowsHide: true }, () => {
+    if (isRunning()) catchMessages(() => process.kill(pid, 'SIGKILL'))
+  })
+}
+
+/** Asks a child to exit: sends SIGTERM, or on Windows closes its standard input. */
+export const terminateGracefully = (child: ChildProcessWithoutNullStreams): void => {
+  if (hasSignals) signalTree(child, 'SIGTERM')
+  else child.stdin.end()
+}
+
+interface HelperOptions {
+  readonly cwd?: string | undefined
+  readonly env?: NodeJS.ProcessEnv
+  readonly stdout?: 'ignore' | 'pipe'
+  readonly stderr?: 'ignore' | 'pipe' | 'inherit'
+}
+
+/**
+ * Forks a helper process that survives Ctrl-C and the death of its parent, so that it can clean up. It exits with
+ * `killOwnTree`.
+ */
+export const forkHelper = (module: URL, options: HelperOptions = {}): ChildProcess => {
+  const { stdout = 'ignore', stderr = 'ignore', ...rest } = options
+  // On Windows a detached process has no console, and cannot write to its parent's.
+  const isRelayed = isWindows && stderr === 'inherit' && process.stderr.isTTY
+  const child = fork(fileURLToPath(module), {
+    ...rest,
+    detached: true,
+    execArgv: [],
+    stdio: ['ignore', stdout, isRelayed ? 'pipe' : stderr, 'ipc'],
+  })
+  if (isRelayed) child.stderr!.on('data', (text) => process.stderr.write(text))
+  return child
+}
+
+/** Called in a helper from `forkHelper`: kills it and its children, except those that are helpers themselves. */
+export const killOwnTree = (): void =>
+  void process.kill(isWindows ? process.pid : -process.pid, 'SIGKILL')
+
+/** Starts a user's program with pipes. `killTree` ends it. */
+export const spawnProgram = (
+  argv: readonly string[],
+  env: NodeJS.ProcessEnv,
+): ChildProcessWithoutNullStreams =>
+  // Only a shell can start a batch file, such as `npx.cmd`.
+  isWindows && /\.(cmd|bat)$/i.test(argv[0]!)
+    ? spawn(argv.map((word) => `"${word}"`).join(' '), { ...processGroupOptions, env, shell: true })
+    : spawn(argv[0]!, argv.slice(1), { ...processGroupOptions, env })
+
+/** Whether a shell exited because it could not start its command. cmd.exe may exit with 1, so its message is checked too. */
+export const isNotStarted = (exitCode: number | null | undefined, errors = ''): boolean =>
+  isWindows
+    ? exitCode === 9009 || (exitCode === 1 && /^'.*' is not recognized as an/.test(errors))
+    : exitCode === 126 || exitCode === 127
+
+/** Shell script: when its input closes, it kills the process groups listed on the last line and removes the folder `$0`. */
+const WATCHDOG =
+  'while read -r line; do groups=$line; done; for group in $groups; do kill -s KILL -- "-$group"; done; rm -rf "$0"'
+
+export interface Watchdog {
+  /** Replaces the list of the children to kill. */
+  watch(pids: readonly number[]): void
+  stop(): void
+}
+
+/**
+ * Starts a watchdog process that kills schism's children and removes their folder when schism exits, even by SIGKILL. Does
+ * nothing on Windows, where children die with their parent.
+ */
+export const startWatchdog = (folder: string): Watchdog => {
+  if (isWindows) return { watch: () => {}, stop: () => {} }
+  const { stdin } = spawn('/bin/sh', ['-c', WATCHDOG, folder], {
+    detached: true,
+    stdio: ['pipe', 'ignore', 'ignore'],
+  })
+  stdin.on('error', () => {})
+  return { watch: (pids) => stdin.write(`${pids.join(' ')}\n`), stop: () => stdin.end() }
+}
+
+/** Asks the kernel whether a signal has stopped a process. macOS has no /proc. */
+export const isPaused = async (pid: number): Promise<boolean> => {
+  if (!hasSignals) return false
+  const state = await readFile(`/proc/${pid}/stat`, 'utf8').then(
+    (text) => text.slice(text.lastIndexOf(')') + 2),
+    () =>
+      new Promise<string>((resolve) => {
+        execFile('/bin/ps', ['-o', 'state=', '-p', `${pid}`], (_, output) => resolve(output))
+      }),
+  )
+  return /^\s*T/.test(state)
+}
+
+const VM_STATISTICS = '/proc/vmstat'
+
+/** How many processes the kernel has killed for lack of memory since it started; 0 if it does not say. */
+export const countMemoryKills = (): number => {
+  const counters = existsSync(VM_STATISTICS) ? readFileSync(VM_STATISTICS, 'utf8') : ''
+  return Number(/^oom_kill (\d+)/m.exec(counters)?.[1] ?? 0)
+}
+
+export const isFile = (path: string): boolean => {
+  try {
+    return statSync(path).isFile()
+  } catch {
+    return false
+  }
+}
+
+const WINDOWS_ENDINGS = ['.exe', '.com', '.cmd', '.bat']
+
+/** Whether a file can be executed directly. Windows decides by the extension, other systems by the file mode. */
+export const isExecutable = (file: string): boolean =>
+  isWindows
+    ? WINDOWS_ENDINGS.some((ending) => file.toLowerCase().endsWith(ending))
+    : catchMessages(() => accessSync(file, constants.X_OK)).length === 0
+
+/** Resolves the path of a program. On Windows `./node` also means `./node.exe`. */
+export const findProgramFile = (path: string): string | undefined => {
+  const endings = isWindows && path !== basename(path) ? WINDOWS_ENDINGS : []
+  return [...endings, ''].map((ending) => path + ending).find(isFile)
+}
+
+/** Looks a command up on the PATH. Returns the name or path to pass to `spawn`; undefined if it is not found. */
+export const findOnPath = (command: string): string | undefined => {
+  if (command !== basename(command)) return undefined
+  const paths = (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, command))
+  if (!isWindows) return paths.some(isFile) ? command : undefined
+  // This uses `access`, because `stat` fails for the aliases of apps from the Microsoft Store.
+  const exists = (file: string): boolean => catchMessages(() => accessSync(file)).length === 0
+  return paths
+    .flatMap((path) => ['', ...WINDOWS_ENDINGS].map((ending) => path + ending))
+    .find((file) => isExecutable(file) && exists(file))
+}
+
+/**
+ * Returns the command that runs Python. It avoids `python3` on Windows, where that is usually a stub that opens the
+ * Microsoft Store.
+ */
+export const findPython = (): string => (isWindows ? (findOnPath('py') ?? 'python') : 'python3')

@@ -1,0 +1,73 @@
+/**
+ * Run specifications contain `{env:NAME}` in place of each secret. So `run.json`, findings, queue jobs and repeat commands
+ * store only the name, and the process that executes the run reads the value from its own environment.
+ */
+import { getOwnValue } from '../../checkers/core/maps.ts';
+import { UsageError } from './errors.ts';
+import { addPasswordsIn, addSecret, isCommonText, isKnownSecret, isSecretName, replacePasswords, } from './secrets.ts';
+const REFERENCE = /\{env:([A-Za-z_]\w*)\}/g;
+/** The variable that schism creates for a password that no existing variable holds. Further ones get a numeric suffix. */
+const OWN_VARIABLE = 'SCHISM_PASSWORD';
+export const hasReference = (text) => text.search(REFERENCE) >= 0;
+/** The names of the variables that a text refers to. */
+export const listReferences = (text) => [...text.matchAll(REFERENCE)].map(([, name]) => name);
+const listVariables = () => Object.entries(process.env).flatMap(([name, value]) => value && /^[A-Za-z_]\w*$/.test(name) ? [[name, value]] : []);
+/** Finds the environment variable that the shell probably expanded to this secret. */
+const findVariable = (secret) => {
+    const names = listVariables().flatMap(([name, value]) => (value === secret ? [name] : []));
+    return names.find(isSecretName) ?? (isCommonText(secret) ? undefined : names[0]);
+};
+/** Stores a secret in a new environment variable, which child processes inherit. */
+const createVariable = (secret) => {
+    let name = OWN_VARIABLE;
+    for (let nth = 2; name in process.env; nth++)
+        name = `${OWN_VARIABLE}_${nth}`;
+    process.env[name] = secret;
+    return name;
+};
+/** Returns the `{env:NAME}` reference for a secret, and creates the variable if necessary. */
+export const referToSecret = (secret) => {
+    if (secret === '' || hasReference(secret))
+        return secret;
+    addSecret(secret);
+    return `{env:${findVariable(secret) ?? createVariable(secret)}}`;
+};
+/** Replaces the secrets in an address or a command by references. */
+export const hideSecrets = (text) => {
+    const secrets = listVariables()
+        .filter(([name, value]) => isSecretName(name) || addPasswordsIn(value))
+        .filter(([, value]) => !isCommonText(value))
+        .sort(([, a], [, b]) => b.length - a.length);
+    const hidden = secrets.reduce((done, [name, value]) => done
+        .split(/(\{env:\w+\})/)
+        .map((part, at) => (at % 2 === 0 ? part.replaceAll(value, `{env:${name}}`) : part))
+        .join(''), text);
+    return replacePasswords(hidden, referToSecret);
+};
+/** Names a variable in a message. A variable that schism created gets an explanation, because the user has never seen its name. */
+export const explainVariable = (name) => name.startsWith(OWN_VARIABLE)
+    ? `variable ${name} (for a password that was written in the command or the configuration)`
+    : `variable ${name}`;
+/** The value of a variable that a run needs. @throws UsageError if it is not set */
+export const requireVariable = (name) => {
+    const value = getOwnValue(process.env, name);
+    if (value !== undefined)
+        return value;
+    throw new UsageError(`${explainVariable(name)} is not set: the run needs it, and schism does not store values that may be secret`);
+};
+/** Replaces references by their secrets. @throws UsageError if a variable is not set */
+export const revealSecrets = (text) => text.replaceAll(REFERENCE, (_, name) => {
+    const secret = requireVariable(name);
+    addSecret(secret);
+    addPasswordsIn(secret);
+    return secret;
+});
+/** Matches values that are clearly not secret, such as `yes`, `1000` or `7.2-alpine`. Any other value may be a password. */
+const PLAIN_VALUE = /^(.{0,7}|v?\d{1,4}(\.\d{1,4}){1,3}(-[a-z]+)?)$/;
+/** Prepares variables for storage: replaces each value that may be secret with null. */
+export const hideVariables = (variables) => Object.fromEntries(Object.entries(variables).map(([name, value]) => {
+    const isPlain = PLAIN_VALUE.test(value) && !isSecretName(name) && !isKnownSecret(value);
+    return [name, isPlain || value === '' ? value : null];
+}));
+/** The stored variables, with the missing values from the environment. @throws UsageError if one is not set */
+export const revealVariables = (stored = {}) => Object.fromEntries(Object.entries(stored).map(([name, value]) => [name, value ?? requireVariable(name)]));

@@ -1,0 +1,131 @@
+/** Which texts are secrets, and how they are masked and replaced. `cli/secrets.test.ts` tests whole commands. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { hidePassword } from '../executor/queue/redis.ts'
+import type { Protocol } from '../plugin/protocol.ts'
+import { cleanLogs } from '../run/clean-records.ts'
+import { resolveSystem } from '../targets/resolve.ts'
+import type { Catalog } from './catalog.ts'
+import { MalformedAnswer } from './errors.ts'
+import { cleanText } from './foreign-text.ts'
+import { hideSecrets, hideVariables, revealSecrets } from './secret-references.ts'
+import { addSecret, addSecretVariables, maskSecrets } from './secrets.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'schism-secrets-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+test('a variable is masked if its name suggests a secret, or if its value contains a password', () => {
+  const secret = ['PGPASSWORD', 'MYSQL_PWD', 'API_KEY', 'GH_TOKEN', 'SCHISM_QUEUE_SECRET']
+  const plain = ['PWD', 'OLDPWD', 'PASSWORD_FILE', 'SSH_AUTH_SOCK', 'KEYSPACE']
+  const names = [...secret, ...plain]
+  addSecretVariables(Object.fromEntries(names.map((name) => [name, `<${name}-value>`])))
+  expect(names.filter((name) => maskSecrets(`<${name}-value>`) === '***')).toEqual(secret)
+  addSecretVariables({ DATABASE_URL: 'postgres://app:in%2Fa%2Furl@db/app' })
+  expect(maskSecrets('app in/a/url db')).toBe('app *** db')
+})
+
+test('a secret is masked however it is escaped, also when colours interrupt it', () => {
+  const secret = 'a"b\\c d/(é*'
+  addSecret(secret)
+  const printed = [JSON.stringify(secret), encodeURIComponent(secret), 'a"b\\c\x1b[1m d/(é*']
+  expect(printed.map(cleanText)).toEqual(['"***"', '***', '***'])
+})
+
+test('a common password such as postgres or 123456 is not masked in commands or numbers', () => {
+  for (const value of ['test', 'postgres', '123456']) addSecret(value)
+  const text = 'schism test --client postgres --seed 91234567'
+  expect(maskSecrets(text)).toBe(text)
+})
+
+test('a shortened answer shows no part of a secret', () => {
+  addSecret('canary-in-an-answer')
+  const answer = `${'x'.repeat(70)}canary-in-an-answer${'x'.repeat(200)}`
+  expect(new MalformedAnswer(answer, 'a number').message).not.toContain('canary')
+})
+
+test.each([
+  'client postgres://app:pw1@db/app',
+  'client redis://pw1@db',
+  'client amqp://app:pw1@x/y@db',
+  'PGPASSWORD=pw1 psql',
+  "client --password 'pw1 x' -v",
+  'client --db-password="pw1 x"',
+  '/prefix?token=pw1&a=b',
+])('%s is stored without its password, and can be restored', (text) => {
+  const hidden = hideSecrets(text)
+  expect(hidden).not.toContain('pw1')
+  expect(hideSecrets(hidden)).toBe(hidden)
+  expect(revealSecrets(hidden)).toBe(text)
+})
+
+test.each(['ssh admin@{host} true', 'PGPASSWORD="$P" psql', 'node --bypass x.js --no-password -v'])(
+  '%s is stored as it is',
+  (text) => expect(hideSecrets(text)).toBe(text),
+)
+
+test('a run stores the value of a variable only if it is a plain setting', () => {
+  const plain = { AOF: 'yes', TAG: '7.2.10-alpine', UID: '1000' }
+  const stored = hideVariables({ ...plain, DB_PASS: 'x', ANYTHING: 'canary-7341' })
+  expect(stored).toEqual({ ...plain, DB_PASS: null, ANYTHING: null })
+})
+
+test('every secret of a compose project is masked', async () => {
+  const files = {
+    '.env': 'FROM_DOTENV=canary-1\nUNUSED_TOKEN=canary-2',
+    'service.env': 'API_KEY=canary-3',
+    'key.pem': 'canary-4\ncanary-5\n',
+    'compose.yml': `
+      services:
+        a:
+          image: a
+          command: redis-server --requirepass canary-6
+          env_file: service.env
+          environment: { REDIS_PASSWORD: $FROM_DOTENV, URL: "amqp://a:canary-7@b", DB_PASS: $SHORT }
+          secrets: [key]
+      secrets: { key: { file: key.pem } }`,
+  }
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
+  // The real protocols take seconds to load.
+  const redis: Protocol = { summary: '', port: 1, clients: {}, ready: async () => {} }
+  const catalog = {
+    protocols: new Map([['redis', redis]]),
+    workloads: new Map(),
+    systems: new Map(),
+  }
+  const { spec } = await resolveSystem(
+    { compose: ['compose.yml'], services: ['a'], client: 'redis' },
+    { catalog: catalog as unknown as Catalog, folder, variables: { SHORT: 'ab1' } },
+  )
+  expect(spec.variables).toEqual({ SHORT: null })
+  const printed = [1, 2, 3, 4, 5, 6, 7].map((nth) => `canary-${nth}`)
+  expect(printed.map(maskSecrets)).toEqual(Array(7).fill('***'))
+})
+
+test.each([
+  'redis://pw1@h',
+  'redis://:pw1@h',
+  'redis://u:a@pw1@h',
+  ':pw1@h',
+  'redis://h?password=pw1',
+])('the address %s of a queue is shown without its password', (address) =>
+  expect(hidePassword(address)).not.toContain('pw1'),
+)
+
+test('cleaning a log removes secrets and escapes, even across chunks, and keeps all other bytes', async () => {
+  addSecret('canary-ü-log')
+  const logs = mkdtempSync(join(folder, 'logs-'))
+  const filler = Buffer.alloc(2 ** 20 - 5, 'x')
+  const other = Buffer.concat([Buffer.from('\tÛ…\r\n'), Buffer.from([0xff, 0x9b])])
+  const write = (...parts: readonly (string | Buffer)[]) =>
+    Buffer.concat(parts.map((part) => Buffer.from(part)))
+  const escapes = '\x1b]0;title\x07\x1b[31mred\x1b[0m\b\u009b'
+  writeFileSync(join(logs, 'a.log'), write(filler, 'canary-ü-log', other, filler, escapes))
+  writeFileSync(join(logs, 'b.log'), write(filler, other, filler))
+  await cleanLogs(logs)
+  expect(
+    readFileSync(join(logs, 'a.log')).equals(write(filler, '***', other, filler, 'red?')),
+  ).toBe(true)
+  expect(readFileSync(join(logs, 'b.log')).equals(write(filler, other, filler))).toBe(true)
+})

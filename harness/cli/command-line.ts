@@ -1,0 +1,134 @@
+/**
+ * The command line. A command ends with conclusions or with an error, and `exitCodeOf` maps both to the exit code. No error
+ * may escape: Node would exit with 1, which means "violation found".
+ */
+import {
+  type Conclusion,
+  conclude,
+  concludeWith,
+  type ExitCode,
+  exitCodeOf,
+  INTERRUPTION,
+  VALID,
+} from '../../results/outcome.ts'
+import { classifyError } from '../base/classify-error.ts'
+import { Interrupted } from '../base/errors.ts'
+import { addPasswordsIn, addSecretVariables } from '../base/secrets.ts'
+import { chooseForceColor } from './colours.ts'
+import { COMPLETION_FLAG } from './command.ts'
+import { loadCommands } from './commands.ts'
+import { parsePlainArguments } from './plain-arguments.ts'
+
+/**
+ * Runs a command, prints its output, and returns the exit code of the process. Never throws.
+ * @param giveUp ends the process at the second Ctrl-C
+ */
+export const runCommandLine = async (
+  argv: readonly string[],
+  giveUp: (code: ExitCode) => void,
+): Promise<ExitCode> => {
+  const interrupts = new Interrupts(giveUp)
+  try {
+    return exitCodeOf(await carryOut(argv, interrupts))
+  } catch (error) {
+    return exitCodeOf([reportError(error, argv.includes('--verbose'))])
+  } finally {
+    interrupts.close()
+  }
+}
+
+const carryOut = async (
+  argv: readonly string[],
+  interrupts: Interrupts,
+): Promise<readonly Conclusion[]> => {
+  const force = chooseForceColor(argv, process.env)
+  if (force !== undefined) process.env.FORCE_COLOR = force
+  addSecretVariables(process.env)
+  for (const word of argv) addPasswordsIn(word)
+  // This import comes after the colour settings, because chalk reads FORCE_COLOR once, when it is loaded.
+  const { guardOutput } = await import('../base/output-guard.ts')
+  guardOutput()
+  if (argv[0] === COMPLETION_FLAG) {
+    const { completeWords } = await import('./complete.ts')
+    for (const word of await completeWords(argv.slice(1))) console.log(word)
+    return [VALID]
+  }
+  const name = argv.find((word) => !word.startsWith('-'))
+  if (argv.length === 0 || name === 'help' || (name === undefined && argv.includes('--help'))) {
+    const text = (await import('./overview.ts')).formatOverview()
+    if (argv.length > 0) console.log(text)
+    else console.error(text)
+    return [argv.length > 0 ? VALID : concludeWith('usage', 'expected a command')]
+  }
+  const known = argv[0] === '--version' ? [] : await loadCommands(name)
+  const [command] = known.length === 1 ? known : []
+  // `check` has no Maelstrom options, and its start-up time matters most, so it skips this import.
+  const words =
+    name === 'check' ? argv : (await import('./maelstrom-options.ts')).replaceMaelstromOptions(argv)
+  const signal = interrupts.listen(command?.interrupted)
+  const plain = command && parsePlainArguments(command, words)
+  if (command && plain) return command.run(plain, signal)
+  const { createParser } = await import('./parser.ts')
+  // yargs answers `--help` and `--version` without running a command, so they count as successful from the start.
+  const isAnswered = argv.includes('--help') || argv[0] === '--version'
+  let conclusions: readonly Conclusion[] = isAnswered ? [VALID] : []
+  const cli = createParser(words, {
+    known,
+    signal,
+    done: (result) => {
+      conclusions = result
+    },
+  })
+  await cli.parseAsync()
+  return conclusions
+}
+
+/**
+ * The first Ctrl-C aborts the run: it heals faults, checks the history and removes the cluster. The second ends the
+ * process at once.
+ */
+class Interrupts {
+  private readonly controller = new AbortController()
+  private interruptMessage =
+    'interrupted: healing faults, checking the history and removing the cluster (press Ctrl-C again to quit now)'
+
+  constructor(private readonly giveUp: (code: ExitCode) => void) {}
+
+  listen(says = this.interruptMessage): AbortSignal {
+    this.interruptMessage = says
+    process.on('SIGINT', this.interrupt)
+    process.on('SIGTERM', this.interrupt)
+    process.on('SIGHUP', this.hangUp)
+    return this.controller.signal
+  }
+
+  close(): void {
+    process.off('SIGINT', this.interrupt)
+    process.off('SIGTERM', this.interrupt)
+    process.off('SIGHUP', this.hangUp)
+  }
+
+  /** The terminal has closed, but faults must still be healed. SIGHUP often arrives twice, so it never forces an exit. */
+  private readonly hangUp = (): void => {
+    for (const output of [process.stdout, process.stderr]) output.on('error', () => {})
+    this.controller.abort(new Interrupted())
+  }
+
+  private readonly interrupt = (): void => {
+    if (this.controller.signal.aborted) {
+      console.error('schism: stopped at once; "schism clean" removes leftover containers')
+      this.giveUp(exitCodeOf([conclude([INTERRUPTION])]))
+      return
+    }
+    console.error(`schism: ${this.interruptMessage}`)
+    this.controller.abort(new Interrupted())
+  }
+}
+
+const reportError = (error: unknown, isVerbose: boolean): Conclusion => {
+  const reason = classifyError(error)
+  const what = reason.code === 'bug' ? 'internal error (a bug in schism): ' : ''
+  if (reason.code !== 'interrupted') console.error(`schism: ${what}${reason.message}`)
+  if (isVerbose && error instanceof Error) console.error(error)
+  return conclude([reason])
+}

@@ -1,0 +1,116 @@
+/** Shared by `test` and `replay`: executes a batch of runs and reports the worst one. */
+import { outcomes, type Reason } from '../../results/outcome.ts'
+import type { RunRecord } from '../../results/run.ts'
+import {
+  describeViolationShare,
+  type ViolationShare,
+  withConfidenceInterval,
+} from '../../results/violation-share.ts'
+import { monotonicMs } from '../base/clock.ts'
+import { describeResult, type Executor, type Job, type RunResult } from '../executor/executor.ts'
+import { measureReproduction } from '../executor/reproduction.ts'
+import { type CombinedConclusion, concludeRuns } from '../judge/conclusions.ts'
+import { type CommandContext, type Executors, withExecutors } from './execution.ts'
+
+export interface Batch {
+  readonly command: 'test' | 'replay'
+  /** The first of the runs. */
+  readonly run: RunRecord
+  readonly jobs: Iterable<Job>
+  readonly count: number
+  /** The time budget in ms. No run starts after it is used up. Undefined means no limit. */
+  readonly budgetMs: number | undefined
+  /** True if all runs are deterministic copies of each other. A violation rate is then meaningless. */
+  readonly isExact?: boolean
+  /** Examines all results, and adds output lines, JSON fields and reasons. */
+  readonly review?: (results: readonly RunResult[]) => BatchReview
+}
+
+export interface BatchReview {
+  readonly lines: readonly string[]
+  readonly json: object
+  readonly reasons: readonly Reason[]
+}
+
+export interface BatchResult {
+  readonly summary: CombinedConclusion
+  /** The result of each run, ordered by seed. */
+  readonly results: readonly (RunResult & { readonly seed: number })[]
+  readonly worst: RunResult | undefined
+  /** The share of violations, if there are several runs that may differ. */
+  readonly repeated: ViolationShare | undefined
+  /** The report of the worst run, followed by a summary of all runs; absent if that run has no report. */
+  readonly text: string | undefined
+  /** Problems that `text` does not mention, one line each. */
+  readonly problems: readonly string[]
+  /** The fields that the review adds to the JSON document. */
+  readonly json: object
+}
+
+/** Executes the runs and summarizes their results. @throws UsageError, StoreError before any run starts */
+export const executeBatch = async (batch: Batch, context: CommandContext): Promise<BatchResult> => {
+  const { command, run, count } = batch
+  const { signal } = context
+  const session = { title: `schism ${command} ${run.system}`, runs: [run] }
+  const { results, share } = await withExecutors(context, session, (execution) =>
+    execute(batch, execution, context),
+  )
+  const { lines = [], json = {}, reasons = [] } = batch.review?.(results) ?? {}
+  const message = `ran ${results.length} of ${count} runs${signal.aborted ? '' : ' before the time limit (--budget)'}`
+  const missing: Reason[] =
+    results.length < count && results.every((one) => one.run)
+      ? [{ code: signal.aborted ? 'interrupted' : 'not-run', message }]
+      : []
+  const verdicts = results.map(({ verdict }) => verdict)
+  const summary = concludeRuns(verdicts, run.expect, [...reasons, ...missing])
+  const worst = outcomes.flatMap((one) =>
+    results.filter(({ verdict }) => verdict.outcome === one),
+  )[0]
+  const repeated = count > 1 && !batch.isExact ? withConfidenceInterval(share) : undefined
+  const unjudged = share.unjudged > 0 ? `; ${share.unjudged} more have no verdict` : ''
+  const more = [...(repeated ? [describeViolationShare(repeated) + unjudged] : []), ...lines]
+  const text =
+    worst?.report &&
+    [
+      worst.report.text,
+      ...(more.length > 0 ? ['', ...more] : []),
+      ...(summary.expected === undefined ? [] : [summary.expected]),
+    ].join('\n')
+  const problems = [
+    ...(worst && !worst.report ? [describeResult(worst)] : []),
+    ...[...reasons, ...missing].map((reason) => reason.message),
+  ]
+  return { summary, results, worst, repeated, text, problems, json }
+}
+
+/** Shows live progress if runs execute one at a time, and only their outcomes otherwise. */
+const execute = async (
+  { run, jobs, count, budgetMs = Number.POSITIVE_INFINITY }: Batch,
+  { executor, queue }: Executors,
+  { progress, printLine, signal }: CommandContext,
+) => {
+  const isAlone = queue === undefined && (count === 1 || executor.concurrency(run.cluster) === 1)
+  const live: Pick<Executor, 'run' | 'backlog'> | undefined = progress && {
+    backlog: () => 1,
+    run: (job, signal) => {
+      printLine(`seed ${job.spec.seed}`)
+      return executor.run(job, signal, { progress })
+    },
+  }
+  const end = monotonicMs() + budgetMs
+  queue?.withdrawAfter(budgetMs)
+  const ended: BatchResult['results'][number][] = []
+  const share = await measureReproduction({
+    executor: isAlone && live ? live : executor,
+    jobs,
+    // Stop when time is up. Also stop if a run could not even start, because the next run would fail in the same way.
+    isEnough: () => monotonicMs() >= end || ended.some((result) => result.run === undefined),
+    onResult: (result, { spec: { seed } }) => {
+      ended.push({ ...result, seed })
+      if (count > 1)
+        printLine(`run ${ended.length} of ${count}, seed ${seed}: ${result.verdict.outcome}`)
+    },
+    signal,
+  })
+  return { share, results: ended.sort((a, b) => a.seed - b.seed) }
+}

@@ -1,0 +1,77 @@
+/** Creates the record of a case from its run. */
+import { stripVTControlCharacters } from 'node:util'
+import { type CaseRecord, toCaseResult } from '../../../results/ci/record.ts'
+import { defined } from '../../../results/defined.ts'
+import { type Conclusion, conclude, exitCodeOf, type Reason } from '../../../results/outcome.ts'
+import { relativePath } from '../../../results/platform.ts'
+import { describeResult, type RunResult } from '../../executor/executor.ts'
+import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
+import type { Case } from './case.ts'
+
+/** Derives a case's result and exit code from its outcome and reasons. */
+export const deriveOutcomeFields = ({ outcome, reasons }: Conclusion) => ({
+  outcome,
+  reasons,
+  result: toCaseResult({ outcome, reasons }),
+  code: exitCodeOf([{ outcome, reasons }]),
+})
+
+/**
+ * Computes the outcome of a case from its run. If the case replays a finding of a real bug, a valid run passes: the bug is
+ * fixed.
+ */
+export const concludeCase = (
+  { run, finding }: Case,
+  { verdict }: RunResult,
+): CombinedConclusion => {
+  const summary = concludeRuns([verdict], run.expect)
+  const isGone = finding !== undefined && run.expect === undefined && summary.outcome === 'valid'
+  return isGone ? { ...summary, expected: 'no longer reproduces' } : summary
+}
+
+/** Creates the record of a finished case. @param folder if given, the run's path is stored relative to this folder */
+export const recordCase = (
+  one: Case,
+  result: RunResult,
+  folder?: string,
+  summary = concludeCase(one, result),
+): CaseRecord => {
+  const { run = one.run, report } = result
+  const detail =
+    summary.outcome === 'valid' ? undefined : report && stripVTControlCharacters(report.text)
+  return {
+    ...describeCase({ ...one, run }),
+    ...deriveOutcomeFields(summary),
+    says: describeResult(result),
+    ...defined({
+      proofFaults: report?.proofFaults,
+      expected: summary.expected,
+      detail,
+      run:
+        result.folder &&
+        (folder === undefined ? result.folder : relativePath(folder, result.folder)),
+    }),
+    tookMs: Math.round(result.tookMs),
+    retried: [],
+    environment: result.run ? { version: run.systemVersion, ...run.environment } : {},
+  }
+}
+
+/** The record of a case that never started, or that was stopped without a result. */
+export const recordCaseNotRun = (
+  one: Case,
+  says: string,
+  more: readonly Reason[] = [],
+): CaseRecord => ({
+  ...describeCase(one),
+  ...deriveOutcomeFields(conclude([...more, { code: 'not-run', message: says }])),
+  says,
+  tookMs: 0,
+  retried: [],
+  environment: {},
+})
+
+const describeCase = ({ name, place, faults, run }: Case) => {
+  const { system, workload, cluster, seed, command } = run
+  return { name, place, system, workload, faults, cluster, seed, command }
+}

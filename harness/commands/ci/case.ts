@@ -1,0 +1,64 @@
+/**
+ * A case is one run of the matrix. All cases are planned before the first one starts, so that an impossible case is
+ * reported at once, and not after half an hour.
+ */
+import type { FindingPlan } from '../../../results/finding.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import type { ClusterName } from '../../../results/run-parameters.ts'
+import type { Catalog } from '../../base/catalog.ts'
+import { messageOf, UsageError } from '../../base/errors.ts'
+import type { RunRequest } from '../../run/request.ts'
+import { chooseCluster, listClusters, type ResolvedSystem } from '../../targets/resolve.ts'
+import type { CiConfig } from './config.ts'
+
+export interface Case {
+  /** The case's name, which is unique in the matrix. */
+  readonly name: string
+  /** Where the case is defined: a configuration entry such as `runs.0`, or the folder of a finding. */
+  readonly place: string
+  readonly run: RunRecord
+  /** The case's faults, template or plan file, as shown in reports. */
+  readonly faults: string
+  /** The stored finding that this case replays, if any. */
+  readonly finding?: FindingPlan
+}
+
+export interface CaseContext {
+  /** The configuration file, used as the prefix of error messages. */
+  readonly source: string
+  readonly config: CiConfig
+  readonly catalog: Catalog
+  readonly hasEngine: boolean
+  /** Converts a path relative to the configuration file to one relative to the working directory. */
+  readonly resolvePath: (path: string) => string
+  /** Called with warnings before any case runs. */
+  readonly warn: (line: string) => void
+}
+
+export const describeFaults = ({ faults = [], template, planFile }: RunRequest): string =>
+  planFile ?? template ?? (faults.join(',') || 'none')
+
+/**
+ * Chooses the cluster of a case: its own setting, otherwise that of the configuration. `auto` simulates a reference system
+ * if the case prefers that, or if no container engine is available.
+ */
+export const chooseCaseCluster = (
+  system: ResolvedSystem,
+  own: ClusterName | undefined,
+  prefersSimulation: boolean,
+  { config, hasEngine }: CaseContext,
+): Promise<ClusterName> => {
+  // One configuration may list programs and servers, so its setting applies only to the systems of its kind.
+  const general = listClusters(system).find((name) => name === config.cluster)
+  return chooseCluster(system, own ?? general, () => prefersSimulation || !hasEngine)
+}
+
+/** Runs `work`. If it throws a UsageError, prepends `place` (such as a configuration entry) to the message. */
+export const withErrorPrefix = async <T>(place: string, work: () => T | Promise<T>): Promise<T> => {
+  try {
+    return await work()
+  } catch (error) {
+    if (error instanceof UsageError) throw new UsageError(`${place}: ${messageOf(error)}`)
+    throw error
+  }
+}

@@ -1,0 +1,230 @@
+/** Configurations. Every mistake gives a one-line error that names the file, the field and what was expected. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, relative } from 'node:path'
+import { afterAll, describe, expect, test } from 'vitest'
+import { loadCatalog } from '../../base/catalog.ts'
+import { makeCases } from './cases.ts'
+import { readConfig } from './config.ts'
+import { loadConfig } from './file.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'schism-config-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+const file = (name: string, text: string): string => {
+  const path = join(folder, name)
+  writeFileSync(path, text)
+  return path
+}
+
+const catalog = await loadCatalog()
+const remarks: string[] = []
+
+const casesIn = async (config: object) =>
+  makeCases({
+    source: 'c.json',
+    config: readConfig('c.json', config),
+    catalog,
+    hasEngine: false,
+    resolvePath: (path) => join(folder, path),
+    warn: (line) => remarks.push(line),
+  })
+
+describe('a configuration', () => {
+  test('yields one uniquely named case for each combination of the values in an entry', async () => {
+    const cases = await casesIn({
+      seed: 5,
+      runs: [
+        {
+          system: ['raft', 'chain'],
+          workload: ['register', 'set'],
+          faults: ['none', 'kill,pause'],
+          seeds: 3,
+        },
+        {
+          system: 'raft',
+          seeds: [8, 8],
+          timeLimit: '90s',
+          options: { bug: 'RA3', 'snapshot-after': 10 },
+        },
+        {
+          system: 'raft',
+          template: 'flapping-leader',
+          nodes: [3, 5],
+          operationTimeout: 0.5,
+          expect: 'violation',
+        },
+      ],
+    })
+    expect(cases).toHaveLength(24 + 2 + 2)
+    expect(new Set(cases.map(({ name }) => name)).size).toBe(28)
+    expect(cases.map(({ run }) => run.seed).slice(0, 4)).toEqual([5, 6, 7, 5])
+    expect(cases[3]).toMatchObject({
+      name: 'raft register kill,pause seed 5',
+      faults: 'kill,pause',
+    })
+    expect(cases[24]).toMatchObject({
+      name: 'raft no faults bug=RA3 snapshot-after=10 seed 8 (runs.1)',
+      run: {
+        timeLimitS: 90,
+        options: { bug: 'RA3', 'snapshot-after': '10' },
+        rate: 200,
+        command: expect.stringContaining('--option bug=RA3'),
+        workload: 'register',
+      },
+    })
+    expect(cases[27]).toMatchObject({
+      faults: 'flapping-leader',
+      run: { nodes: 5, operationTimeoutMs: 500, expect: '' },
+    })
+  })
+
+  test('runs findings first, and expects seeded bugs to reproduce but not fixed bugs', async () => {
+    const findings = join(import.meta.dirname, '../../../corpus/findings')
+    const config = { runs: [{ system: 'raft' }], findings: '.' }
+    const cases = await makeCases({
+      source: 'c.json',
+      config: readConfig('c.json', config),
+      catalog,
+      hasEngine: true,
+      resolvePath: () => findings,
+      warn: () => {},
+    })
+    const [last] = cases.slice(-1)
+    expect(last).toMatchObject({ run: { cluster: 'docker' }, place: 'runs.0' })
+    const known = cases.slice(0, -1)
+    expect(known.every(({ finding, run }) => finding !== undefined && run.cluster === 'sim')).toBe(
+      true,
+    )
+    const expected = (name: string) => known.find((one) => one.name === name)?.run.expect
+    expect(expected('finding raft RA3')).toBe('stale-read')
+    expect(expected('finding primary-backup set-lost-1121')).toBeUndefined()
+  })
+
+  test('may use the plan of a finding, which supplies its own defaults', async () => {
+    const findings = join(import.meta.dirname, '../../../corpus/findings')
+    const config = readConfig('c.json', { runs: [{ system: 'raft', plan: 'raft/RA3/plan.json' }] })
+    const [one] = await makeCases({
+      source: 'c.json',
+      config,
+      catalog,
+      hasEngine: false,
+      warn: () => {},
+      resolvePath: (path) => join(findings, path),
+    })
+    expect(one).toMatchObject({
+      run: { cluster: 'sim', seed: 4, nodes: 3, timeLimitS: 2, options: { bug: 'RA3' } },
+    })
+  })
+
+  test('runs in containers if an engine is available, otherwise in the simulation if possible', async () => {
+    const config = readConfig('c.json', {
+      runs: [{ system: ['etcd', 'raft'] }, { system: 'raft', cluster: 'docker' }],
+    })
+    const clusters = async (hasEngine: boolean) => {
+      const around = { source: 'c.json', catalog, resolvePath: () => '', warn: () => {} }
+      const cases = await makeCases({ ...around, config, hasEngine })
+      return cases.map(({ run }) => run.cluster)
+    }
+    expect(await clusters(true)).toEqual(['docker', 'docker', 'docker'])
+    expect(await clusters(false)).toEqual(['docker', 'sim', 'docker'])
+  })
+})
+
+describe('an invalid configuration', () => {
+  const run = { system: 'raft' }
+  const ofRaft = join(import.meta.dirname, '../../../corpus/findings/raft/RA3/plan.json')
+  test.each([
+    [{ runs: [{ ...run, worklaod: 'set' }] }, 'runs.0.worklaod: unknown; did you mean "workload"?'],
+    [{ rnus: [run] }, 'rnus: unknown; did you mean "runs"?'],
+    [
+      { runs: [{ system: { compose: 'a.yml', service: 'x', client: 'redis' } }] },
+      'runs.0.system.service: unknown; did you mean "services"?',
+    ],
+    [{}, 'expected runs or findings'],
+    [{ runs: [{}] }, 'runs.0.system: expected string or object, found nothing'],
+    [
+      { runs: [{ ...run, timeLimit: 'soon' }] },
+      'runs.0.timeLimit: expected a duration from 1s to 1d, such as 30s or 5m',
+    ],
+    [{ runs: [run], budget: -1 }, /^budget: /],
+    [{ runs: [{ ...run, seeds: 0 }] }, /^runs\.0\.seeds: /],
+    [{ runs: [{ ...run, cluster: 'cloud' }] }, /^runs\.0\.cluster: .*docker.*sim/],
+    [{ runs: [run], cluster: 'cloud' }, /^cluster: /],
+    [[], /expected object/],
+    [{ runs: [{ system: 'rafd' }] }, 'runs.0: unknown system "rafd"; did you mean "raft"?'],
+    [
+      { runs: [run, { ...run, workload: 'sets' }] },
+      'runs.1: unknown workload "sets"; did you mean "set"?',
+    ],
+    [
+      { runs: [{ ...run, faults: 'partitoin' }] },
+      /runs\.0: unknown fault "partitoin"; did you mean/,
+    ],
+    [
+      { runs: [{ ...run, workload: 'lock' }] },
+      /runs\.0: workload lock needs a client for the data type lock, which raft does not have/,
+    ],
+    [{ runs: [{ ...run, nodes: 99 }] }, /runs\.0: --nodes 99: raft runs with/],
+    [
+      { runs: [{ ...run, options: { bug: 'RA99' } }] },
+      /runs\.0: --option bug=RA99: expected none or/,
+    ],
+    [
+      { runs: [{ ...run, expect: 'nothing' }] },
+      /runs\.0\.expect: expected violation or violation:ANOMALY/,
+    ],
+    [
+      { runs: [{ ...run, faults: 'kill', plan: relative(folder, ofRaft) }] },
+      'runs.0: plan and faults cannot be combined: choose one',
+    ],
+    [{ runs: [{ ...run, plan: 'nowhere.json' }] }, /runs\.0: .*nowhere\.json: cannot be read/],
+    [
+      { runs: [{ system: 'chain', plan: relative(folder, ofRaft) }] },
+      /runs\.0: .*plan\.json: made for the system raft, not for chain/,
+    ],
+    [
+      { runs: [{ system: 'etcd', cluster: 'sim' }] },
+      'runs.0: --cluster sim: cannot simulate etcd, only the reference systems in "schism list" and those from defineSimulation',
+    ],
+    [{ runs: [{ system: './nowhere.ts' }] }, /runs\.0: .*nowhere\.ts: no such file/],
+    [{ runs: [run], findings: 'nowhere' }, 'findings: nowhere: no such folder'],
+  ])('%j is rejected with a one-line error', async (config, message) => {
+    const error: unknown = await casesIn(config).catch((thrown: unknown) => thrown)
+    const { message: said, name } = error as Error
+    expect(name).toBe('UsageError')
+    expect(said).toMatch(/^c\.json: [^\n]*$/)
+    const rest = said.slice('c.json: '.length)
+    if (typeof message === 'string') expect(rest).toBe(message)
+    else expect(rest).toMatch(message)
+  })
+})
+
+describe('a configuration file', () => {
+  const config = { runs: [{ system: 'raft' }] }
+
+  test('may be written in JSON, JavaScript or TypeScript', async () => {
+    const json = await loadConfig(file('a.json', JSON.stringify(config)))
+    const ts = await loadConfig(
+      file(
+        'a.ts',
+        `const system: string = 'raft'\nexport default { runs: [{ system }] } satisfies object`,
+      ),
+    )
+    const js = await loadConfig(file('a.mjs', `export default ${JSON.stringify(config)}`))
+    expect(ts.config).toEqual(json.config)
+    expect(js.config).toEqual(json.config)
+    expect(ts.resolvePath('sub/x.ts')).toBe(join(folder, 'sub/x.ts'))
+  })
+
+  test.each([
+    ['nowhere.json', undefined, /nowhere\.json: no such file$/],
+    ['broken.json', '{ "runs": [', /broken\.json: not JSON: /],
+    ['broken.ts', 'export default {\n  runs: [ oh no ]\n}', /broken\.ts:2:\d+: /],
+    ['empty.ts', 'export const x = 1', /empty\.ts: expected a configuration as its default export/],
+    ['throws.ts', 'throw new Error("on purpose")', /throws\.ts: .*on purpose/],
+  ])('is rejected with a reason if it is missing or malformed: %s', async (name, text, message) => {
+    const path = text === undefined ? join(folder, name) : file(name, text)
+    await expect(loadConfig(path)).rejects.toThrow(message)
+  })
+})

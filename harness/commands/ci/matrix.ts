@@ -1,0 +1,85 @@
+/** Runs a matrix of cases and creates its record. */
+import { hostname } from 'node:os'
+import { type CiRecord, countByResult, listConclusions } from '../../../results/ci/record.ts'
+import { defined } from '../../../results/defined.ts'
+import { exitCodeOf, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
+import { computeDigest } from '../../backends/lockstep/servers/cache.ts'
+import { wallTime } from '../../base/clock.ts'
+import { version } from '../../base/version.ts'
+import type { Executor } from '../../executor/executor.ts'
+import type { Progress } from '../../run/progress.ts'
+import type { Case } from './case.ts'
+import type { CiConfig } from './config.ts'
+import { CiEventLog } from './events.ts'
+import { runCases } from './runner.ts'
+import { sampleCases } from './sample.ts'
+import type { Shard } from './shard.ts'
+import { TimeBudget } from './time-budget.ts'
+
+export interface MatrixOptions {
+  /** The configuration file and its content. */
+  readonly source: string
+  readonly config: CiConfig
+  /** The cases of all shards, and those of this one. */
+  readonly all: readonly Case[]
+  readonly cases: readonly Case[]
+  readonly shard: Shard | undefined
+  /** Folder for the record. */
+  readonly folder: string
+  readonly executor: Executor
+  readonly progress: Progress
+  /** Receives each JSON event line. */
+  readonly print: (line: string) => void
+  /** Aborts when the user interrupts the run. */
+  readonly signal: AbortSignal
+}
+
+export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
+  const { source, config, all, cases, shard, folder, executor, signal } = options
+  const { budget: budgetMs, seed, unfinished } = config
+  const startedAt = wallTime().toISOString()
+  const timeBudget = new TimeBudget(budgetMs)
+  const concurrency = executor.concurrency.bind(executor)
+  const events = new CiEventLog(folder, () => timeBudget.tookMs(), options.progress, options.print)
+  const { emit } = events
+  emit({ event: 'begin', cases: cases.length, matrix: all.length, ...defined({ shard }) })
+  const order = budgetMs === undefined ? cases : sampleCases(cases, { seed, budgetMs, concurrency })
+  const inOrder = await runCases({
+    cases: order,
+    config,
+    executor,
+    timeBudget,
+    signal,
+    folder,
+    emit,
+  })
+  timeBudget.close()
+  const recordOf = new Map(order.map((one, at) => [one, inOrder[at]!]))
+  const records = cases.map((one) => recordOf.get(one)!)
+  const left = signal.aborted ? [] : cases.filter((_, at) => records[at]!.result === 'not-run')
+  const empty: Reason = {
+    code: 'not-run',
+    message: 'the configuration has no cases, so nothing was tested',
+  }
+  const problems = [
+    ...(all.length === 0 ? [empty] : []),
+    ...(signal.aborted ? [INTERRUPTION] : []),
+    ...(events.failure === undefined ? [] : [events.failure]),
+  ]
+  const results = { matrix: all.length, unfinished, problems, cases: records }
+  const code = exitCodeOf(listConclusions(results))
+  emit({ event: 'end', code, counts: countByResult(records) })
+  return {
+    version: 1,
+    schism: version,
+    startedAt,
+    tookMs: Math.round(timeBudget.tookMs()),
+    host: hostname(),
+    config: source,
+    matrixDigest: computeDigest(...all.map(({ name }) => `${name}\n`)).slice(0, 16),
+    ...defined({ shard, budgetMs }),
+    ...(left.length > 0 && { neededMs: Math.round(timeBudget.neededMs(left, concurrency)) }),
+    code,
+    ...results,
+  }
+}

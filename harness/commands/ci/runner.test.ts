@@ -1,0 +1,200 @@
+/** Which cases are retried, repeated or left out. The executor is a stub with scripted results. */
+import { describe, expect, test } from 'vitest'
+import type { FindingPlan } from '../../../results/finding.ts'
+import type { Job, RunResult } from '../../executor/executor.ts'
+import type { Case } from './case.ts'
+import type { CiEvent } from './events.ts'
+import { type RunnerOptions, runCases } from './runner.ts'
+import { makeCase, makeResult } from './testing/cases.ts'
+import { TimeBudget } from './time-budget.ts'
+
+const run = async (
+  cases: readonly Case[],
+  results: readonly RunResult[] | ((job: Job) => RunResult | Promise<RunResult>),
+  given: Partial<RunnerOptions> = {},
+) => {
+  const jobs: Job[] = []
+  const events: CiEvent[] = []
+  const timeBudget = given.timeBudget ?? new TimeBudget()
+  const records = await runCases({
+    cases,
+    config: { retries: 2, again: 3 },
+    executor: {
+      backlog: (cluster) => (cluster === 'sim' ? 2 : 1),
+      run: async (job) => {
+        jobs.push(job)
+        const result =
+          typeof results === 'function' ? await results(job) : results[jobs.length - 1]!
+        return { ...result, run: { ...result.run!, ...job.spec } }
+      },
+    },
+    signal: new AbortController().signal,
+    folder: '/nowhere',
+    emit: (event) => events.push(event),
+    ...given,
+    timeBudget,
+  })
+  timeBudget.close()
+  return { records, jobs, events }
+}
+
+const once = { config: { retries: 2, again: 0 } }
+
+describe('an infrastructure failure', () => {
+  test('is retried, and reported even if the next run succeeds', async () => {
+    const { records, jobs, events } = await run(
+      [makeCase('a')],
+      [makeResult('not-ready'), makeResult('valid')],
+    )
+    expect(jobs).toHaveLength(2)
+    expect(records).toMatchObject([
+      { result: 'passed', code: 0, retried: ['it is not-ready'], run: 'runs/1' },
+    ])
+    expect(events.map(({ event }) => event)).toEqual(['case-begin', 'retry', 'case-end'])
+  })
+
+  test('is an error after the last retry', async () => {
+    const { records, jobs } = await run([makeCase('a')], () => makeResult('infrastructure'))
+    expect(jobs).toHaveLength(3)
+    expect(records).toMatchObject([{ result: 'error', outcome: 'error', code: 253 }])
+  })
+})
+
+test.each([
+  [['violation', 'fault-not-healed'], { result: 'violation', code: 1 }],
+  [['not-recovered'], { result: 'unknown', outcome: 'unknown', code: 2 }],
+  [['starved-host'], { result: 'unknown', outcome: 'unknown', code: 2 }],
+  [['usage'], { result: 'error', code: 254 }],
+  [['bug'], { result: 'error', code: 255 }],
+] as const)('a run that ends with %j is not retried', async (words, record) => {
+  const { records, jobs } = await run(
+    [makeCase('a')],
+    [makeResult(...words), makeResult('valid')],
+    once,
+  )
+  expect([jobs.length, records]).toMatchObject([1, [record]])
+})
+
+describe('a violation', () => {
+  test('is still reported if its repetitions are valid, and the repetitions are counted', async () => {
+    const { records, jobs } = await run(
+      [makeCase('a')],
+      [
+        makeResult('violation'),
+        makeResult('valid'),
+        makeResult('violation'),
+        makeResult('vacuous'),
+      ],
+    )
+    expect(records).toMatchObject([
+      { result: 'violation', code: 1, again: { violations: 1, runs: 2 } },
+    ])
+    expect(jobs.map(({ spec }) => spec.seed)).toEqual([7, 7, 7, 7])
+  })
+
+  test('is repeated with the following seeds in a simulation, because its own seed would repeat the identical run', async () => {
+    const { jobs } = await run([makeCase('a', { cluster: 'sim' })], () => makeResult('violation'))
+    expect(jobs.map(({ spec }) => spec.seed)).toEqual([7, 8, 9, 10])
+  })
+
+  test('passes if it is the expected one, and fails otherwise', async () => {
+    const found = await run([makeCase('a', { expect: 'stale-read' })], [makeResult('violation')])
+    expect(found.records).toMatchObject([{ result: 'passed', code: 0 }])
+    const none = await run([makeCase('a', { expect: '' })], [makeResult('valid')])
+    expect(none.records).toMatchObject([{ result: 'error', code: 2 }])
+    const other = await run([makeCase('a', { expect: 'lost' })], () => makeResult('violation'))
+    expect(other.records).toMatchObject([{ result: 'violation', code: 1 }])
+  })
+})
+
+describe('a finding of a fixed bug', () => {
+  const finding = { options: {}, violates: { anomaly: 'stale-read' } } as FindingPlan
+  const simulated = [makeCase('a', { cluster: 'sim' }, { finding })]
+
+  test('is reported as "no longer reproduces" if its run is valid', async () => {
+    const { records } = await run(simulated, () => makeResult('valid'))
+    expect(records).toMatchObject([{ code: 0, expected: 'no longer reproduces' }])
+  })
+
+  test('is unknown if its run has no verdict', async () => {
+    const { records } = await run(simulated, () => makeResult('vacuous'))
+    expect(records).toMatchObject([{ result: 'unknown', code: 2 }])
+    expect(records[0]!.expected).toBeUndefined()
+  })
+
+  test('fails with the first later seed that shows a violation', async () => {
+    const shows = ({ spec }: Job) => makeResult(spec.seed >= 30 ? 'violation' : 'valid')
+    expect((await run(simulated, shows, once)).records).toMatchObject([{ code: 1, seed: 30 }])
+  })
+})
+
+describe('the time budget', () => {
+  test('skips a case that does not fit, and gives the reason', async () => {
+    const cases = [makeCase('long', { timeLimitS: 3600 }), makeCase('short')]
+    const { records, jobs } = await run(cases, [makeResult('valid')], {
+      timeBudget: new TimeBudget(600_000),
+    })
+    expect(jobs).toHaveLength(1)
+    expect(records).toMatchObject([
+      { result: 'not-run', code: 2, says: 'not run: the budget of 600 s was too short' },
+      { result: 'passed' },
+    ])
+  })
+
+  test('stops a running case when it expires, but a violation found by then counts', async () => {
+    const stopped = async (result: RunResult, signal = new AbortController().signal) => {
+      const timeBudget = new TimeBudget(500)
+      const slowly = async (): Promise<RunResult> => {
+        await new Promise((resolve) => timeBudget.end.addEventListener('abort', resolve))
+        return result
+      }
+      const quick = makeCase('a', { cluster: 'sim', timeLimitS: 0 })
+      timeBudget.recordDuration(quick, 1)
+      return (await run([quick], slowly, { timeBudget, signal })).records
+    }
+    expect(await stopped(makeResult('interrupted'))).toMatchObject([
+      { result: 'not-run', says: 'stopped: the budget of 0.5 s was over' },
+    ])
+    expect(await stopped(makeResult('violation', 'interrupted'))).toMatchObject([
+      { result: 'violation', code: 1 },
+    ])
+    // If the user has also interrupted, the interrupt takes precedence over the budget.
+    const controller = new AbortController()
+    const interrupted = stopped(makeResult('interrupted'), controller.signal)
+    controller.abort()
+    expect(await interrupted).toMatchObject([{ result: 'unknown', code: 130 }])
+  })
+})
+
+test('an interrupt stops running cases and starts no more', async () => {
+  const controller = new AbortController()
+  const interrupt = (): RunResult => {
+    controller.abort()
+    return makeResult('interrupted')
+  }
+  const { records, jobs } = await run([makeCase('a'), makeCase('b')], interrupt, {
+    signal: controller.signal,
+  })
+  expect(jobs).toHaveLength(1)
+  expect(records).toMatchObject([
+    { result: 'unknown', outcome: 'interrupted', code: 130 },
+    { result: 'not-run', code: 130, says: 'not run: interrupted' },
+  ])
+})
+
+test('simulations and containers never run at the same time, and keep their order', async () => {
+  const now = { docker: 0, sim: 0 }
+  const most = { docker: 0, sim: 0, both: 0 }
+  const clusters = ['sim', 'sim', 'sim', 'docker', 'docker', 'sim'] as const
+  const cases = clusters.map((cluster, seed) => makeCase(`${seed}`, { cluster, seed }))
+  const { jobs } = await run(cases, async ({ spec }) => {
+    const cluster = spec.cluster as keyof typeof now
+    most[cluster] = Math.max(most[cluster], ++now[cluster])
+    most.both = Math.max(most.both, Math.min(now.docker, now.sim))
+    await new Promise((resolve) => setTimeout(resolve, 5))
+    now[cluster]--
+    return makeResult('valid')
+  })
+  expect(most).toEqual({ docker: 1, sim: 2, both: 0 })
+  expect(jobs.map(({ spec }) => spec.seed)).toEqual([0, 1, 2, 3, 4, 5])
+})

@@ -1,0 +1,147 @@
+/**
+ * Runs cases in order, several in parallel, until the budget is used up. Infrastructure failures are retried.
+ * Violations are never retried, because a valid second run does not refute the first. Instead, after all cases, the
+ * schedules of violations are repeated to measure how often they violate the model.
+ */
+import type { CaseRecord } from '../../../results/ci/record.ts'
+import { hasReason, INTERRUPTION, isInfrastructureFailure } from '../../../results/outcome.ts'
+import { withConfidenceInterval } from '../../../results/violation-share.ts'
+import { runConcurrently } from '../../base/promises.ts'
+import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
+import { measureReproduction, repeatJob } from '../../executor/reproduction.ts'
+import type { Case } from './case.ts'
+import { recordCase, recordCaseNotRun } from './case-record.ts'
+import type { CiConfig } from './config.ts'
+import type { CiEvent } from './events.ts'
+import { runCase } from './run-case.ts'
+import type { TimeBudget } from './time-budget.ts'
+
+export interface RunnerOptions {
+  readonly cases: readonly Case[]
+  readonly config: Pick<CiConfig, 'retries' | 'again'>
+  readonly executor: Pick<Executor, 'run' | 'backlog'>
+  readonly timeBudget: TimeBudget
+  /** Aborts when the user interrupts the run. */
+  readonly signal: AbortSignal
+  /** Folder of the record. */
+  readonly folder: string
+  readonly emit: (event: CiEvent) => void
+}
+
+/** Returns one record per case, in the order of the cases. */
+export const runCases = async (running: RunnerOptions): Promise<readonly CaseRecord[]> => {
+  const ending = AbortSignal.any([running.signal, running.timeBudget.end])
+  const all = running.cases.map((one) => new Attempts(one, running, ending))
+  await inBatches(all, running, (one) => one.run())
+  running.timeBudget.endRequiredCases()
+  await inBatches(all, running, (one) => one.repeat())
+  return all.map(({ record }) => record!)
+}
+
+const inBatches = async (
+  all: readonly Attempts[],
+  { executor }: RunnerOptions,
+  step: (one: Attempts) => Promise<void>,
+): Promise<void> => {
+  for (const batch of groupByCluster(all)) {
+    let next = 0
+    await runConcurrently(
+      () => executor.backlog(batch[0]!.one.run.cluster),
+      () => (next < batch.length ? step(batch[next++]!) : undefined),
+    )
+  }
+}
+
+/**
+ * Groups consecutive cases by backend. The groups run one at a time, because simulations would take CPU time from
+ * containers.
+ */
+const groupByCluster = (all: readonly Attempts[]): readonly (readonly Attempts[])[] => {
+  const batches: Attempts[][] = []
+  for (const one of all) {
+    const last = batches.at(-1)
+    if (last?.[0]?.one.run.cluster === one.one.run.cluster) last.push(one)
+    else batches.push([one])
+  }
+  return batches
+}
+
+/** One case with its retries and repetitions. */
+class Attempts {
+  record: CaseRecord | undefined
+  private last: RunResult | undefined
+
+  /** @param ending aborts when the user interrupts the run, and when the budget is used up */
+  constructor(
+    readonly one: Case,
+    private readonly running: RunnerOptions,
+    private readonly ending: AbortSignal,
+  ) {}
+
+  async run(): Promise<void> {
+    this.record = this.recordIfRefused() ?? (await this.runWithRetries())
+    this.running.emit({ event: 'case-end', case: this.record })
+  }
+
+  /** Repeats the schedule of a violation to measure how often it violates the model. */
+  async repeat(): Promise<void> {
+    const { one, record, last } = this
+    const { executor, config, timeBudget, emit } = this.running
+    if (record?.outcome !== 'violation' || last?.run === undefined) return
+    let nth = 0
+    const share = await measureReproduction({
+      executor,
+      jobs: repeatJob({ spec: last.run, keep: 'never' }, config.again),
+      isEnough: () => !timeBudget.fits(one),
+      onResult: ({ verdict: { outcome } }) =>
+        emit({ event: 'again', name: one.name, nth: ++nth, outcome }),
+      signal: this.ending,
+    })
+    if (share.runs > 0) this.record = { ...record, again: withConfidenceInterval(share) }
+  }
+
+  /** Returns a "not run" record if the user has interrupted or the case does not fit the budget. */
+  private recordIfRefused(): CaseRecord | undefined {
+    const { signal, timeBudget } = this.running
+    if (signal.aborted) return recordCaseNotRun(this.one, 'not run: interrupted', [INTERRUPTION])
+    return timeBudget.fits(this.one) ? undefined : this.leftOut('not run:', 'was too short')
+  }
+
+  private leftOut(what: string, why: string): CaseRecord {
+    const budget = `the budget of ${(this.running.timeBudget.budgetMs ?? 0) / 1000} s`
+    return recordCaseNotRun(this.one, `${what} ${budget} ${why}`)
+  }
+
+  private async runWithRetries(): Promise<CaseRecord> {
+    const { one } = this
+    const { executor, timeBudget, emit, folder, signal } = this.running
+    const { cluster, command } = one.run
+    emit({ event: 'case-begin', name: one.name, cluster, command })
+    const retried: string[] = []
+    let tookMs = 0
+    let result: RunResult
+    for (;;) {
+      result = await runCase(one, executor, this.ending)
+      tookMs += result.tookMs
+      if (!this.mayRetry(result, retried.length)) break
+      retried.push(describeResult(result))
+      emit({ event: 'retry', name: one.name, nth: retried.length, reason: retried.at(-1)! })
+    }
+    const { verdict } = result
+    if (hasReason(verdict, 'not-run'))
+      return this.recordIfRefused() ?? this.leftOut('not run:', 'was over')
+    const durations = { tookMs: Math.round(tookMs), retried }
+    if (verdict.outcome === 'interrupted' && !signal.aborted)
+      return { ...this.leftOut('stopped:', 'was over'), ...durations }
+    timeBudget.recordDuration(one, tookMs)
+    this.last = result
+    return { ...recordCase(one, result, folder), ...durations }
+  }
+
+  /** Only infrastructure failures are retried. Misbehaviour of the tested system is a violation or unknown, and is final. */
+  private mayRetry({ verdict }: RunResult, retries: number): boolean {
+    const { config, timeBudget } = this.running
+    if (verdict.outcome !== 'error' || !isInfrastructureFailure(verdict.reasons[0]!)) return false
+    return retries < config.retries && !this.ending.aborted && timeBudget.fits(this.one)
+  }
+}

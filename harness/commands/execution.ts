@@ -1,0 +1,79 @@
+/**
+ * The commands in this folder take parsed values, print nothing and return data. The command line and `schism/run` call
+ * them. This file opens their executor: on this machine, or on the workers of a queue.
+ */
+import type { SystemSpec } from '../../results/run.ts'
+import type { ClusterName } from '../../results/run-parameters.ts'
+import { openStore } from '../../results/store.ts'
+import { UsageError } from '../base/errors.ts'
+import type { Executor } from '../executor/executor.ts'
+import { type LocalExecutorOptions, withLocalExecutor } from '../executor/local.ts'
+import type { Coordinator } from '../executor/queue/coordinator.ts'
+import type { Progress } from '../run/progress.ts'
+import { rememberCode } from '../run/trust.ts'
+import type { Violation } from '../search/minimize/violation.ts'
+
+/** Where a command executes its runs, and where it reports progress. */
+export interface CommandContext
+  extends Pick<LocalExecutorOptions, 'store' | 'limits' | 'jobs' | 'observer'> {
+  /** The address of the job queue. An empty string starts a new queue on this machine; undefined uses no queue. */
+  readonly queueAddress?: string | undefined
+  /** Displays the live progress of a single run. If it is set, that run executes in this process. */
+  readonly progress?: Progress
+  /** Called with each line of progress output. */
+  readonly printLine: (line: string) => void
+  /** Called with each warning. The user must see warnings even if progress output is off. */
+  readonly warn: (line: string) => void
+  /** Called when the search has ended and minimizing begins. */
+  readonly onMinimize?: (violation: Violation) => void
+  readonly signal: AbortSignal
+}
+
+export interface ExecutionRequest {
+  /** The name of the command. Workers show it in their messages. */
+  readonly title: string
+  /** Sample runs, used to find which backends and files are needed. They load only code that the user has chosen. */
+  readonly runs: readonly (SystemSpec & { readonly cluster: ClusterName })[]
+}
+
+export interface Executors {
+  readonly executor: Executor
+  /** The executor on this machine. The minimizer uses it even with a queue, because local simulations are faster. */
+  readonly local: Executor
+  /** The queue's coordinator; absent if all runs execute locally. */
+  readonly queue?: Coordinator
+}
+
+/** Whether runs can use containers. With a remote queue, the workers provide the container engine. */
+export const hasContainerEngine = async (queueAddress: string | undefined): Promise<boolean> =>
+  Boolean(queueAddress) ||
+  (await (await import('../backends/docker/require-engine.ts')).whyNoCluster()) === undefined
+
+/** Passes the executor to `use`, and closes it afterwards. @throws StoreError before any run if the store is unusable */
+export const withExecutors = <T>(
+  context: CommandContext,
+  { title, runs }: ExecutionRequest,
+  use: (execution: Executors) => Promise<T>,
+): Promise<T> => {
+  const { queueAddress: address, store, limits, jobs, observer, printLine, warn } = context
+  const clusters = [...new Set(runs.map(({ cluster }) => cluster))]
+  if (
+    clusters.includes('hosts') &&
+    (address !== undefined || (jobs ?? 1) > 1) &&
+    clusters.length === 1
+  )
+    throw new UsageError(
+      `--${address === undefined ? 'jobs' : 'queue'}: cannot be combined with --hosts, because runs would disturb each other`,
+    )
+  openStore(store)
+  rememberCode(runs)
+  const options = { store, limits, jobs, printLine }
+  return withLocalExecutor({ ...options, observer }, async (local) => {
+    if (address === undefined) return use({ executor: local, local })
+    // Import the queue lazily, because BullMQ is slow to load.
+    const { withQueue } = await import('../executor/queue/open-queue.ts')
+    return withQueue({ ...options, address, title, clusters, runs, warn }, (queue) =>
+      use({ executor: queue, local, queue }),
+    )
+  })
+}

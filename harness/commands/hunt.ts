@@ -1,0 +1,91 @@
+/** A hunt executes many seeded runs until one breaks the promise, and minimizes that run. */
+import chalk from 'chalk'
+import { classifyError } from '../base/classify-error.ts'
+import { monotonicMs } from '../base/clock.ts'
+import { messageOf, UsageError } from '../base/errors.ts'
+import { createGuidedChooser, createSeedOrderChooser } from '../search/hunt/choosers.ts'
+import { describeCounts, describeCoverage } from '../search/hunt/coverage.ts'
+import type { Hunt } from '../search/hunt/draw.ts'
+import { type HuntResult, runHunt } from '../search/hunt/hunt.ts'
+import type { MinimizedFinding } from '../search/minimize/minimize.ts'
+import type { CommandContext } from './execution.ts'
+import { describeMinimizedRun } from './minimized.ts'
+import { type HuntRequest, type OpenedHunt, withHunt } from './open-hunt.ts'
+import { parseSeeds } from './ranges.ts'
+
+const PROGRESS_MS = 5000
+
+export interface SingleHuntRequest extends HuntRequest {
+  /** A range such as `1..1000`. Each seed generates one run. */
+  readonly seeds?: string | undefined
+  /** Whether to continue after a violation. */
+  readonly all?: boolean | undefined
+  /** Called after the request is validated, before the first run. */
+  readonly onStart?: () => void
+}
+
+export interface HuntReport extends HuntResult {
+  readonly hunt: Hunt
+  /** The minimized run. Undefined if there was no violation, or if the minimized run could not be stored. */
+  readonly minimized: MinimizedFinding | undefined
+}
+
+/** Searches for a violation and minimizes it. @throws UsageError, StoreError, EnvironmentError before any run starts */
+export const executeHunt = async (
+  request: SingleHuntRequest,
+  context: CommandContext,
+): Promise<HuntReport> => {
+  const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
+  const { seed = 1, expect } = request.parameters
+  if (seeds && (request.runs ?? request.parameters.seed) !== undefined)
+    throw new UsageError(`--seeds: cannot be combined with --${request.runs ? 'runs' : 'seed'}`)
+  const runs = seeds?.count ?? request.runs
+  return withHunt('hunt', { ...request, runs }, context, async (opened) => {
+    const { hunt, catalog, printLine } = opened
+    request.onStart?.()
+    let printedAt = monotonicMs()
+    const hunted = await runHunt({
+      ...opened,
+      chooser: seeds
+        ? createSeedOrderChooser(hunt, seeds.first, catalog)
+        : createGuidedChooser(hunt, seed, catalog, request.parameters.timeLimitS === undefined),
+      until: request.all ? 'end' : 'violation',
+      expect,
+      onProgress: (coverage) => {
+        if (monotonicMs() - printedAt < PROGRESS_MS) return
+        printedAt = monotonicMs()
+        printLine(describeCounts(coverage))
+      },
+    })
+    return { ...hunted, hunt, minimized: await minimizeFound(hunted, opened, context) }
+  })
+}
+
+/** Minimizes the violation, if there is one. The violation is still reported if the minimized run cannot be stored. */
+const minimizeFound = async (
+  { coverage, violation }: HuntResult,
+  opened: OpenedHunt,
+  { onMinimize, warn }: CommandContext,
+): Promise<MinimizedFinding | undefined> => {
+  opened.queue?.withdrawAfter(opened.shrinkMs)
+  if (violation === undefined) return undefined
+  onMinimize?.(violation)
+  const effort = { runs: coverage.runs.length, tookMs: coverage.tookMs }
+  return opened.minimize(violation, effort, opened.shrinkMs).catch((error: unknown) => {
+    if (classifyError(error).code === 'bug') throw error
+    warn(`seed ${violation.run.seed} shows ${violation.anomaly.summary}, but ${messageOf(error)}`)
+    return undefined
+  })
+}
+
+/** Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid. */
+export const describeHuntReport = ({ coverage, summary, minimized }: HuntReport): string =>
+  [
+    ...(minimized === undefined ? [] : [describeMinimizedRun(minimized)]),
+    describeCounts(coverage),
+    ...describeCoverage(coverage),
+    ...summary.reasons
+      .filter(({ code }) => code !== 'not-reproduced')
+      .map(({ message }) => chalk.yellow(message)),
+    ...(summary.expected === undefined ? [] : [summary.expected]),
+  ].join('\n')

@@ -1,0 +1,27 @@
+/** Describes the minimized run of a hunt or of `shrink`. */
+import { describeViolationShare } from '../../results/violation-share.ts'
+import type { MinimizedFinding } from '../search/minimize/minimize.ts'
+import { describeSize } from '../search/minimize/size.ts'
+
+export const describeMinimizedRun = ({
+  report,
+  record,
+  repeated,
+  exactness,
+  savedTo,
+}: MinimizedFinding): string =>
+  [
+    report.text,
+    '',
+    `minimized: ${describeSize(record.before)} -> ${describeSize(record.after)}`,
+    ...(repeated ? [describeViolationShare(repeated, 'the minimized run showed the anomaly')] : []),
+    ...(exactness ? [exactness.message] : []),
+    ...(savedTo === undefined ? [] : [`saved to ${savedTo}`]),
+  ].join('\n')
+
+/** Returns the fields that describe a minimized run in the `--json` output. */
+export const minimizedRunToJson = (minimized: MinimizedFinding): object => {
+  const { folder, record, verdict, candidates, savedTo, repeated, exactness } = minimized
+  const exact = exactness?.isExact
+  return { folder, hunt: record, results: [verdict], candidates, finding: savedTo, repeated, exact }
+}

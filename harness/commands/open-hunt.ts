@@ -1,0 +1,131 @@
+/** Shared by `hunt` and `campaign`: plans the search, opens its executor and sets up the minimizer. */
+
+import { resolve } from 'node:path'
+import { defined } from '../../results/defined.ts'
+import type { Catalog } from '../base/catalog.ts'
+import { monotonicMs } from '../base/clock.ts'
+import { EnvironmentError } from '../base/errors.ts'
+import { backends } from '../run/backends.ts'
+import { resolveFileNames } from '../run/own-files.ts'
+import { resolveWorkloadName } from '../run/plan.ts'
+import { findScheduleSource } from '../run/request.ts'
+import { hideOptions } from '../run/secret-options.ts'
+import { drawRun, generateSmallerRuns, type Hunt } from '../search/hunt/draw.ts'
+import type { SearchOptions } from '../search/hunt/search.ts'
+import type { SearchEffort } from '../search/minimize/finding.ts'
+import { type MinimizedFinding, minimize } from '../search/minimize/minimize.ts'
+import type { Violation } from '../search/minimize/violation.ts'
+import { chooseCluster, listRemarks, type ResolvedSystem } from '../targets/resolve.ts'
+import { type CommandContext, type Executors, withExecutors } from './execution.ts'
+import { loadGivenSystem, type SystemRequest } from './system.ts'
+
+export interface OpenedHunt extends SearchOptions, Executors {
+  readonly executor: Executors['executor']
+  readonly hunt: Hunt
+  readonly catalog: Catalog
+  readonly store: string
+  /** The time limit for minimizing, ms. */
+  readonly shrinkMs: number
+  minimize(violation: Violation, effort: SearchEffort, limitMs: number): Promise<MinimizedFinding>
+}
+
+export interface HuntRequest extends SystemRequest {
+  /** The maximum number of runs. Default: as many as fit in the time budget. */
+  readonly runs?: number | undefined
+  /** The time limits of the search and of minimizing, ms; the defaults depend on the backend. */
+  readonly budgetMs?: number | undefined
+  readonly shrinkMs?: number | undefined
+  /** Also save the minimized run to this findings folder. */
+  readonly keep?: string | undefined
+}
+
+/** Opens the hunt and passes it to `use`. @throws UsageError before any run starts */
+export const withHunt = async <T>(
+  command: 'hunt' | 'campaign',
+  request: HuntRequest,
+  context: CommandContext,
+  use: (opened: OpenedHunt) => Promise<T>,
+): Promise<T> => {
+  const { runs: maxRuns, keep } = request
+  const { store, printLine, signal } = context
+  const found = await loadGivenSystem(request)
+  const { catalog } = found
+  const open = await specifyHunt(request, found)
+  const { cluster } = open
+  const backend = backends[cluster]
+  const allMs = request.budgetMs ?? (maxRuns === undefined ? backend.hunt.budgetMs : Infinity)
+  const session = { title: `schism ${command} ${open.system}`, runs: [open] }
+  return withExecutors(context, session, async (execution) => {
+    const begun = monotonicMs()
+    execution.queue?.withdrawAfter(allMs)
+    const abilities = await findHuntAbilities(open, found, execution, context)
+    const hunt = { ...open, ...defined({ abilities }) }
+    // Generate one run and discard it, so that invalid settings throw before any run starts.
+    drawRun(hunt, 1, catalog)
+    for (const remark of await listRemarks(found, request.parameters.cluster)) printLine(remark)
+    return use({
+      ...execution,
+      hunt,
+      cluster,
+      catalog,
+      store,
+      printLine,
+      signal,
+      maxRuns: maxRuns ?? Infinity,
+      budgetMs: allMs - (monotonicMs() - begun),
+      shrinkMs: request.shrinkMs ?? backend.hunt.shrinkMs,
+      minimize: (violation, effort, limitMs) =>
+        minimize(violation, {
+          executor: backend.isInMemory ? execution.local : execution.executor,
+          catalog,
+          limitMs,
+          effort,
+          similarRuns: generateSmallerRuns(hunt, violation.run, catalog),
+          findings: keep && resolve(keep),
+          printLine,
+          signal,
+        }),
+    })
+  })
+}
+
+const specifyHunt = async (request: HuntRequest, found: ResolvedSystem): Promise<Hunt> => {
+  const { seed: _, cluster: asked, workload, ...parameters } = request.parameters
+  const { planFile, options } = request
+  findScheduleSource(planFile, parameters)
+  const cluster = await chooseCluster(found, asked, () => true)
+  found.cluster?.requireFaults?.(parameters.faults ?? [], cluster)
+  const name = workload && resolveWorkloadName(workload, found.catalog)
+  return {
+    ...found.spec,
+    timeLimitS: backends[cluster].hunt.timeLimitS,
+    ...resolveFileNames(parameters, found.catalog),
+    ...defined({
+      planFile,
+      workload: name,
+      workloadFile: found.catalog.workloads.get(name ?? '')?.file,
+    }),
+    cluster,
+    options: hideOptions({ ...found.spec, workload: name, options }, found.catalog).options,
+  }
+}
+
+/**
+ * Finds the fault-injection abilities that the hunt can use; undefined for a simulation.
+ * @throws EnvironmentError if neither this machine nor a worker can run containers
+ */
+const findHuntAbilities = async (
+  hunt: Hunt,
+  found: ResolvedSystem,
+  { queue }: Executors,
+  { printLine, signal }: CommandContext,
+): Promise<readonly string[] | undefined> => {
+  const { cluster } = hunt
+  if (cluster === 'sim') return undefined
+  const ofWorkers = cluster === 'docker' ? await queue?.awaitAbilities(signal) : undefined
+  signal.throwIfAborted()
+  if (ofWorkers?.length === 0)
+    throw new EnvironmentError('no worker that can run containers has joined within the budget')
+  const { findAbilities } = await import('../search/hunt/abilities.ts')
+  return findAbilities(found, hunt, { progress: printLine, signal }, ofWorkers)
+}

@@ -1,0 +1,82 @@
+/** Plans the runs that repeat a recorded run, a finding or a known bug. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { defined } from '../../results/defined.ts'
+import { outcomeOfReason, type Reason } from '../../results/outcome.ts'
+import { files } from '../../results/store.ts'
+import { UsageError } from '../base/errors.ts'
+import type { Job, RunResult } from '../executor/executor.ts'
+import { withSeeds } from '../executor/reproduction.ts'
+import { backends } from '../run/backends.ts'
+import { describeDivergence } from '../search/minimize/divergence.ts'
+import { compareTraces } from '../search/minimize/traces.ts'
+import type { RecordedRun } from '../search/replay/recorded.ts'
+import type { Batch, BatchReview } from './batch.ts'
+import { parseSeeds } from './ranges.ts'
+
+export interface ReplayRequest {
+  /** The types of the expected anomalies, as in the parameters of a run. */
+  readonly expect?: string | undefined
+  /** How many times to repeat the run with its original seed. Default: 1. */
+  readonly runs?: number | undefined
+  /** A range such as `1..100`. The recorded schedule is run once with each of these seeds. */
+  readonly seeds?: string | undefined
+  readonly budgetMs?: number | undefined
+}
+
+/** Plans the batch of runs for `schism replay`. @throws UsageError */
+export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch => {
+  const { expect, runs, budgetMs } = request
+  const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
+  if (seeds && runs !== undefined) throw new UsageError('--runs: cannot be combined with --seeds')
+  const run = { ...recorded.run, ...defined({ expect }) }
+  const count = seeds?.count ?? runs ?? 1
+  const isExact = backends[run.cluster].isDeterministic && seeds === undefined
+  const isTraced = isExact && count > 1 && run.cluster === 'lockstep'
+  const job: Job = { spec: run, keep: 'always', ...(isTraced && { isTraced }) }
+  return {
+    command: 'replay',
+    run,
+    jobs: seeds
+      ? withSeeds({ ...job, spec: { ...run, seed: seeds.first } }, count)
+      : Array<Job>(count).fill(job),
+    count,
+    budgetMs,
+    isExact,
+    ...(isExact && { review: (results) => compareHistories(recorded, results) }),
+  }
+}
+
+/**
+ * Compares the histories of deterministic replays. They must all be equal. They also equal the recorded history, unless the
+ * code has changed.
+ */
+const compareHistories = (recorded: RecordedRun, results: readonly RunResult[]): BatchReview => {
+  // A replay that failed or was interrupted has no history to compare.
+  const ended = results.filter(
+    ({ verdict, folder }) =>
+      folder !== undefined && verdict.reasons.every((one) => outcomeOfReason(one) === 'unknown'),
+  )
+  const { folder, isChanged, anomaly } = recorded
+  const hasHistory = folder !== undefined && !isChanged && existsSync(join(folder, files.history))
+  const findDifferences = (from: string | undefined) =>
+    ended.flatMap((one) => describeDivergence(recorded.run, from!, one) ?? [])
+  const differences = findDifferences(hasHistory ? folder : ended[0]?.folder)
+  const identical = ended.length - differences.length
+  const total = `${identical} of ${ended.length} replays gave the ${hasHistory ? 'recorded' : 'same'} history, byte for byte`
+  const call = compareTraces(ended.map((one) => one.folder!))
+  const message = `the replays differ from each other${call === undefined ? '' : `: ${call}`}`
+  const inexact: Reason = { code: 'infrastructure', message }
+  // If the anomaly is gone, the history is bound to differ. Omit the count of identical histories, which would look like a failure.
+  const isGone =
+    hasHistory &&
+    anomaly !== undefined &&
+    differences.length > 0 &&
+    ended.every(({ verdict }) => verdict.outcome === 'valid')
+  const headline = isGone ? `the recorded violation (${anomaly}) no longer reproduces` : total
+  return {
+    lines: [...(ended.length > (hasHistory ? 0 : 1) ? [headline] : []), ...differences.slice(0, 1)],
+    json: { identical },
+    reasons: call !== undefined || findDifferences(ended[0]?.folder).length > 0 ? [inexact] : [],
+  }
+}

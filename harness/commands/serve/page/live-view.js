@@ -1,0 +1,65 @@
+/** A run in progress: operations, rate and faults so far. */
+import { useEffect, useState } from 'preact/hooks';
+import { LineList, Table } from '../../../../results/report/page/elements.tsx';
+import { formatDuration } from '../../../../results/report/text.ts';
+import { formatNumber } from './elements.tsx';
+/** A run that records nothing for this many seconds may have been killed. */
+const QUIET_S = 30;
+export const LiveView = ({ id, onEnd }) => {
+    const [progress, setProgress] = useState();
+    useEffect(() => {
+        const source = new EventSource(`/api/runs/${encodeURIComponent(id)}/live`);
+        source.onmessage = ({ data }) => {
+            const next = JSON.parse(data);
+            setProgress(next);
+            if (next.ended === undefined)
+                return;
+            source.close();
+            onEnd();
+        };
+        return () => source.close();
+    }, [id]);
+    if (progress === undefined)
+        return <p class="quiet">…</p>;
+    const { atS, phase, kinds, open, faults, healed, leaders, warnings, quietS } = progress;
+    const active = faults.map(({ fault, targets, sinceS }) => `${fault} on ${targets} since ${sinceS.toFixed(1)} s`);
+    return (<section id="live" aria-live="off">
+      <p>
+        <strong>{phase || 'set-up'}</strong> <span id="live-time">{atS.toFixed(1)} s</span>
+        {leaders.length === 0 ? '' : `, leader: ${leaders.join(', ')}`}
+      </p>
+      {quietS > QUIET_S ? (<p>
+          Nothing was recorded for {formatDuration(1000 * quietS)}: the checkers are running, or the
+          run was killed.
+        </p>) : null}
+      <Rate okPerSecond={progress.okPerSecond}/>
+      <Table id="live-kinds" heads={['f', 'ok', 'fail', 'info']} rows={kinds.map(({ f, ok, fail, info }) => [
+            f,
+            formatNumber(ok),
+            formatNumber(fail),
+            formatNumber(info),
+        ])}/>
+      <p>
+        {formatNumber(open)} operations in flight. Active faults:{' '}
+        <span id="live-faults">{active.join('; ') || 'none'}</span>; {formatNumber(healed)} healed.
+      </p>
+      {warnings.length === 0 ? null : <LineList class="missing" texts={warnings}/>}
+    </section>);
+};
+/** Charts ok operations per second, omitting the current, incomplete second. */
+const Rate = ({ okPerSecond }) => {
+    const complete = okPerSecond.slice(0, -1);
+    const most = Math.max(1, ...complete);
+    return (<figure>
+      <svg class="rate" viewBox={`0 0 ${60 * 8} 60`} role="img" aria-label="ok operations per second">
+        {complete.map((n, at) => {
+            const height = (56 * n) / most;
+            return <rect key={at} x={8 * at + 1} y={60 - height} width={6} height={height}/>;
+        })}
+      </svg>
+      <figcaption>
+        <span id="live-rate">{formatNumber(complete.at(-1) ?? 0)}</span> ok operations in the last
+        second, at most {formatNumber(most)}
+      </figcaption>
+    </figure>);
+};

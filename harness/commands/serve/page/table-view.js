@@ -1,0 +1,116 @@
+/** The table of all runs. The server searches, filters and sorts it according to the URL's query. */
+import { useState } from 'preact/hooks';
+import { SearchField, Select, Table } from '../../../../results/report/page/elements.tsx';
+import { useRequest } from './api.ts';
+import { formatMilliseconds, formatNumber, formatStartTime, OutcomeBadge, WhenLoaded, } from './elements.tsx';
+/** How often to poll for new runs. */
+const REFRESH_MS = 5000;
+export const RunTable = ({ query }) => {
+    const response = useRequest(`/api/runs?${query}`, REFRESH_MS);
+    const [chosen, setChosen] = useState([]);
+    const toggle = (id) => setChosen(chosen.includes(id) ? chosen.filter((one) => one !== id) : [...chosen, id].slice(-2));
+    return (<>
+      <h1>Runs</h1>
+      <WhenLoaded response={response}>
+        {(page) => (<>
+            <Filters query={query} page={page}/>
+            <p class="bar">
+              <span id="counts">
+                {formatNumber(page.matched)} of {formatNumber(page.total)} runs
+              </span>
+              <PageLinks query={query} page={page}/>
+              {chosen.length === 2 ? (<a id="compare" href={`#/compare?a=${chosen[0]}&b=${chosen[1]}`}>
+                  Compare the selected runs
+                </a>) : (<span class="quiet">Select two runs to compare them.</span>)}
+            </p>
+            <Rows query={query} page={page} chosen={chosen} toggle={toggle}/>
+          </>)}
+      </WhenLoaded>
+    </>);
+};
+/** Sets one query parameter and returns to the first page. */
+const change = (query, name, value) => {
+    const next = new URLSearchParams(query);
+    next.delete('from');
+    if (value === '')
+        next.delete(name);
+    else
+        next.set(name, value);
+    location.hash = next.size === 0 ? '/' : `/?${next}`;
+};
+const Filters = ({ query, page: { choices } }) => {
+    const field = (name) => ({
+        name,
+        value: query.get(name) ?? '',
+        onChange: (value) => change(query, name, value),
+    });
+    const selects = [
+        { label: 'Verdict', values: choices.outcomes, ...field('outcome') },
+        { label: 'System', values: choices.systems, ...field('system') },
+        { label: 'Workload', values: choices.workloads, ...field('workload') },
+        { label: 'Fault', values: choices.faults, ...field('fault') },
+    ];
+    return (<form class="filters" onSubmit={(event) => event.preventDefault()}>
+      <SearchField label="Search" {...field('search')}/>
+      {selects.map((select) => (<Select key={select.name} {...select} all="all" values={select.values.map(([value, runs]) => [value, `${value} (${runs})`])}/>))}
+      <SearchField label="Seed" {...field('seed')}/>
+      <label>
+        Since
+        <input type="date" value={query.get('since') ?? ''} onChange={({ currentTarget }) => change(query, 'since', currentTarget.value)}/>
+      </label>
+    </form>);
+};
+const PageLinks = ({ query, page: { from, runs, matched } }) => {
+    const linkTo = (start) => {
+        const next = new URLSearchParams(query);
+        next.set('from', String(start));
+        return `#/?${next}`;
+    };
+    const end = from + runs.length;
+    return runs.length === matched ? null : (<span>
+      {from > 0 ? <a href={linkTo(Math.max(0, from - 100))}>previous</a> : null} {from + 1}–{end}{' '}
+      {end < matched ? <a href={linkTo(end)}>next</a> : null}
+    </span>);
+};
+/** The sortable columns. A leading `-` means that the first click sorts in descending order. */
+const orders = {
+    'Started (UTC)': '-startedAt',
+    Verdict: '-outcome',
+    System: 'system',
+    Workload: 'workload',
+    Faults: 'faults',
+    Seed: 'seed',
+    ok: '-ok',
+    p99: '-p99',
+};
+const Rows = ({ query, page, chosen, toggle }) => (<Table id="runs" heads={['Compare', ...Object.keys(orders), 'Found']} head={(name) => <Head key={name} query={query} name={name}/>} rows={page.runs.map((row) => [
+        <input type="checkbox" aria-label={`compare ${row.id}`} checked={chosen.includes(row.id)} onChange={() => toggle(row.id)}/>,
+        <a href={`#/run/${row.id}`}>{formatStartTime(row) || row.id}</a>,
+        <OutcomeBadge of={row.outcome}/>,
+        <>
+        {row.system} <span class="quiet">{row.systemVersion}</span>
+      </>,
+        row.workload,
+        row.faults.join(', '),
+        String(row.seed),
+        formatNumber(row.counts?.ok),
+        formatMilliseconds(row.counts?.p99Ms),
+        row.says,
+    ])}/>);
+/** Sorts by its column; a second click reverses the order. */
+const Head = ({ query, name }) => {
+    const order = orders[name];
+    if (order === undefined)
+        return <th scope="col">{name}</th>;
+    const field = order.replace('-', '');
+    const present = query.get('sort') ?? '-startedAt';
+    const isSorted = present.replace('-', '') === field;
+    const isDown = present.startsWith('-');
+    const next = isSorted ? (isDown ? field : `-${field}`) : order;
+    return (<th scope="col" aria-sort={isSorted ? (isDown ? 'descending' : 'ascending') : 'none'}>
+      <button type="button" onClick={() => change(query, 'sort', next)}>
+        {name}
+        {isSorted ? <span aria-hidden="true">{isDown ? ' ▾' : ' ▴'}</span> : null}
+      </button>
+    </th>);
+};

@@ -1,0 +1,153 @@
+/** Minimizes the violation of any recorded run, and stores the smallest run as a finding. */
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { readJson } from '../../results/archive/read-json.ts'
+import { defined } from '../../results/defined.ts'
+import {
+  type Conclusion,
+  conclude,
+  concludeWith,
+  INTERRUPTION,
+  VIOLATION,
+} from '../../results/outcome.ts'
+import { readRun } from '../../results/read-run.ts'
+import { pluralize } from '../../results/report/text.ts'
+import { executedSchedule } from '../../results/schedule.ts'
+import { EXECUTED_FILE, files } from '../../results/store.ts'
+import { monotonicMs } from '../base/clock.ts'
+import { UsageError } from '../base/errors.ts'
+import { describeResult, type RunResult } from '../executor/executor.ts'
+import { judgeRun } from '../judge/judge.ts'
+import type { CheckLimits } from '../judge/limits.ts'
+import { backends } from '../run/backends.ts'
+import {
+  ExecutorCandidateRunner,
+  type MinimizedFinding,
+  minimize,
+} from '../search/minimize/minimize.ts'
+import { withNextSeeds } from '../search/minimize/minimizer.ts'
+import { findViolation, type Violation } from '../search/minimize/violation.ts'
+import { generateNearbyRuns } from '../search/replay/nearby-runs.ts'
+import type { RecordedRun } from '../search/replay/recorded.ts'
+import { type CommandContext, withExecutors } from './execution.ts'
+import { describeMinimizedRun } from './minimized.ts'
+import type { HuntRequest } from './open-hunt.ts'
+
+export interface ShrinkResult {
+  readonly conclusion: Conclusion
+  /** The number of runs needed to reproduce the violation. */
+  readonly runs: number
+  /** The minimized run; absent if no run reproduced the violation. */
+  readonly minimized?: MinimizedFinding
+}
+
+/**
+ * Reproduces the violation of a recorded run, and minimizes the run.
+ * @throws UsageError if the run has no violation; StoreError, EnvironmentError if the result cannot be stored
+ */
+export const executeShrink = async (
+  recorded: RecordedRun,
+  { budgetMs, shrinkMs, keep }: Pick<HuntRequest, 'budgetMs' | 'shrinkMs' | 'keep'>,
+  context: CommandContext,
+): Promise<ShrinkResult> => {
+  const { run, found, anomaly } = recorded
+  const { limits, printLine, signal } = context
+  if (anomaly === undefined)
+    throw new UsageError(
+      `${recorded.folder}: this run has no violation; expected one that has, or a finding`,
+    )
+  const { hunt, isInMemory } = backends[run.cluster]
+  const session = { title: `schism shrink ${run.system}`, runs: [run] }
+  return withExecutors(context, session, async (execution) => {
+    const executor = isInMemory ? execution.local : execution.executor
+    const begun = monotonicMs()
+    const end = begun + (budgetMs ?? hunt.budgetMs)
+    const options = { executor, catalog: found.catalog, printLine, signal }
+    const stored = await readViolation(recorded, anomaly, limits)
+    const { first, runs, last } =
+      stored && !recorded.isChanged
+        ? { first: stored, runs: 0, last: undefined }
+        : await searchViolation(recorded, stored, { ...options, anomaly, end })
+    if (first === undefined)
+      return { conclusion: concludeMissing(anomaly, runs, last, signal), runs }
+    context.onMinimize?.(first)
+    const minimized = await minimize(first, {
+      ...options,
+      limitMs: shrinkMs ?? hunt.shrinkMs,
+      effort: { runs, tookMs: monotonicMs() - begun },
+      findings: keep && resolve(keep),
+    })
+    return { conclusion: VIOLATION, runs, minimized }
+  })
+}
+
+export const describeShrinkResult = ({ conclusion, minimized }: ShrinkResult): string =>
+  minimized === undefined ? conclusion.reasons[0]!.message : describeMinimizedRun(minimized)
+
+/** Reads the violation from the stored files. A simulation is rerun instead, which is faster and shows that it still fails. */
+const readViolation = async (
+  { folder, cluster, run: trusted }: RecordedRun,
+  anomaly: string,
+  limits: CheckLimits,
+): Promise<Violation | undefined> => {
+  if (folder === undefined || backends[cluster].isInMemory) return undefined
+  if (![files.run, files.history, EXECUTED_FILE].every((name) => existsSync(join(folder, name))))
+    return undefined
+  const judged = await judgeRun({ path: folder, withActivity: true }, limits, 'report')
+  const executed = readJson(join(folder, EXECUTED_FILE), executedSchedule)
+  // The minimizer executes variants of this run, so use the trusted spec: a finding's run.json may name unvetted code.
+  const { id, startedAt, clockOrigin, environment } = readRun(folder)
+  const run = { ...trusted, id, startedAt, environment, ...defined({ clockOrigin }) }
+  return findViolation({ ...judged, folder, run, executed, tookMs: 0 }, anomaly)
+}
+
+/** How many seeds to try before the violation counts as not reproduced. */
+const ATTEMPTS = { inMemory: 48, otherwise: 5 }
+
+type SearchOptions = ConstructorParameters<typeof ExecutorCandidateRunner>[1] & {
+  readonly anomaly: string
+  /** No run starts after this time, ms. */
+  readonly end: number
+}
+
+/**
+ * Repeats the run until it shows the anomaly. A VM behaves so differently from containers that it gets variants of the
+ * stored run instead.
+ */
+const searchViolation = async (
+  { run }: RecordedRun,
+  stored: Violation | undefined,
+  options: SearchOptions,
+) => {
+  const { anomaly, end, printLine } = options
+  const candidates = new ExecutorCandidateRunner(anomaly, options)
+  const attempts = backends[run.cluster].isInMemory ? ATTEMPTS.inMemory : ATTEMPTS.otherwise
+  const isMoved = stored !== undefined && run.cluster === 'vm'
+  if (isMoved)
+    printLine(
+      `searching the machine for another ${anomaly}; in containers: ${stored.anomaly.summary}`,
+    )
+  let first: Violation | undefined
+  await candidates.execute(
+    isMoved ? generateNearbyRuns({ ...stored, run }) : withNextSeeds(run, attempts),
+    () => first !== undefined || monotonicMs() >= end,
+    (_, shown) => {
+      if (shown && shown.run.seed < (first?.run.seed ?? Infinity)) first = shown
+    },
+  )
+  candidates.removeFoldersExcept(first?.result.folder ?? stored?.result.folder)
+  return { first, runs: candidates.count, last: candidates.last }
+}
+
+const concludeMissing = (
+  anomaly: string,
+  runs: number,
+  last: RunResult | undefined,
+  signal: AbortSignal,
+): Conclusion => {
+  if (signal.aborted) return conclude([INTERRUPTION])
+  if (last?.verdict.outcome === 'error') return conclude(last.verdict.reasons)
+  const why =
+    last && last.verdict.outcome !== 'valid' ? `; the last one: ${describeResult(last)}` : ''
+  return concludeWith('not-reproduced', `no ${anomaly} in ${pluralize(runs, 'run')}${why}`)
+}

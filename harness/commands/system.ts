@@ -1,0 +1,40 @@
+/** The system and settings that `test` and `hunt` are asked to run. */
+import type { RunSpec } from '../../results/run.ts'
+import type { RunParameters } from '../../results/run-parameters.ts'
+import type { UserSystem } from '../../results/user-system.ts'
+import { UsageError } from '../base/errors.ts'
+import { listFilesToLoad } from '../run/own-files.ts'
+import { findSystemArgument, loadSystem, type ResolvedSystem } from '../targets/resolve.ts'
+
+export interface SystemRequest {
+  /** The system to test. A string is either a name in the catalog or the path of a file. */
+  readonly system: UserSystem
+  readonly parameters: Partial<RunParameters>
+  /** Options of the system and the workload. */
+  readonly options: RunSpec['options']
+  /** Files that export the user's faults, checkers, workloads or templates. */
+  readonly plugIns?: readonly string[] | undefined
+  /** The path of a file with the fault schedule (`--plan`). */
+  readonly planFile?: string | undefined
+}
+
+/** Loads the system and the user's files of plug-ins. @throws UsageError */
+export const loadGivenSystem = async (request: SystemRequest): Promise<ResolvedSystem> => {
+  const { system: given } = request
+  const { image, systemVersion } = request.parameters
+  const found = await loadSystem({
+    system: typeof given === 'string' ? given : '',
+    userSystem: given,
+    ...listFilesToLoad(request.parameters, request.plugIns),
+  })
+  if (image !== undefined && typeof given !== 'string' && 'compose' in given)
+    throw new UsageError(
+      `--image ${image}: cannot be combined with --compose, because the compose file sets the images`,
+    )
+  const hasVersion = ![undefined, found.system.version].includes(systemVersion)
+  if (found.cluster !== undefined && (image !== undefined || hasVersion))
+    throw new UsageError(
+      `--${hasVersion ? 'version' : 'image'}: cannot be combined with ${findSystemArgument(found)}`,
+    )
+  return found
+}

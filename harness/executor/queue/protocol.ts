@@ -1,0 +1,134 @@
+/**
+ * The messages that a coordinator (`schism ci`, `hunt` or `campaign` with `--queue`) and its workers exchange through Redis.
+ * The coordinator announces a session, with one BullMQ queue per backend. Each worker checks whether it can execute the
+ * session's runs, and then takes jobs (the executor's `Job`) from the queues of the backends it supports. All entries are
+ * signed (`signer.ts`). The schemas validate only the fields that the queue itself reads.
+ */
+import { z } from 'zod'
+import { type WorkerState, workerState } from '../../../results/campaign.ts'
+import { outcomes } from '../../../results/outcome.ts'
+import { type ClusterName, clusterNames } from '../../../results/run-parameters.ts'
+import type { RunResult } from '../executor.ts'
+import type { RunInputs } from './inputs.ts'
+
+export interface Session extends RunInputs {
+  readonly id: string
+  /** The coordinator's command, as shown in messages. */
+  readonly title: string
+  readonly clusters: readonly ClusterName[]
+  /** The coordinator's results folder. Workers rewrite paths in results and reports to point here. */
+  readonly store: string
+  /** `stopping`: workers interrupt their runs, and still send the results. */
+  readonly state: 'running' | 'stopping' | 'ended'
+  /** The workers that must take no more runs, each with the reason. */
+  readonly excluded: Readonly<Record<string, string>>
+  /** Whether only workers with `--allow-code` can execute its runs. */
+  readonly needsPermission: boolean
+  /** Whether its runs on virtual time, if any, include real systems. Those need more of the kernel than programs do. */
+  readonly hasServers?: boolean | undefined
+  /** Increases with each announcement. This and the following fields detect replayed entries (`replays.ts`). */
+  readonly sequence: number
+  /** For each worker, the last `clockMs` that the coordinator has read from its heartbeat. */
+  readonly workerClocks: Readonly<Record<string, number>>
+  /** How many jobs the coordinator has sent. Jobs are numbered consecutively. */
+  readonly sentJobs: number
+  /** The ids of the jobs that have no result yet. */
+  readonly openJobs: readonly string[]
+}
+
+const texts = z.record(z.string(), z.string())
+
+export const sessionSchema = z.object({
+  id: z.string().regex(/^\w+$/),
+  title: z.string(),
+  schism: z.string(),
+  files: texts,
+  commit: z.string().optional(),
+  variables: z.array(z.string()).optional(),
+  clusters: z.array(z.enum(clusterNames)),
+  store: z.string(),
+  state: z.enum(['running', 'stopping', 'ended']),
+  excluded: texts,
+  needsPermission: z.boolean(),
+  hasServers: z.boolean().optional(),
+  sequence: z.int(),
+  workerClocks: z.record(z.string(), z.number()),
+  sentJobs: z.int(),
+  openJobs: z.array(z.string()),
+}) satisfies z.ZodType<Session>
+
+/** A worker's heartbeat. */
+export interface Heartbeat extends WorkerState {
+  /** The number of concurrent runs for each supported backend. */
+  readonly capacity: Readonly<Partial<Record<ClusterName, number>>>
+  /** The fault-injection abilities of the worker's container engine. */
+  readonly abilities: readonly string[]
+  /** The jobs that the worker has taken, identified by their result keys (`deliveryKey`). */
+  readonly jobs: readonly string[]
+  /** For each session, `joined` or the reason why the worker refuses its jobs. */
+  readonly sessions: Readonly<Record<string, string>>
+  /** The time of the message on the worker's own clock. */
+  readonly clockMs: number
+}
+
+export const heartbeatSchema = workerState.extend({
+  capacity: z.record(z.string(), z.int().positive()),
+  abilities: z.array(z.string()),
+  jobs: z.array(z.string()),
+  sessions: texts,
+  clockMs: z.number(),
+})
+
+/** The time to live of a session or worker entry that is not refreshed, in ms. */
+export const ENTRY_TTL_MS = 15_000
+
+export const jobSchema = z.object({
+  spec: z.object({
+    system: z.string(),
+    cluster: z.enum(clusterNames),
+    schedule: z.object({ episodes: z.array(z.object({ fault: z.string() })) }),
+  }),
+})
+
+export const JOINED = 'joined'
+
+/** The result of a job, with the files of its run. */
+export interface Delivery {
+  readonly result: RunResult
+  /** The base64 content of each file, keyed by its path relative to the store. */
+  readonly files: Readonly<Record<string, string>>
+  /** The worker's id; absent if BullMQ failed the job. */
+  readonly worker?: string
+}
+
+export const deliverySchema = z.object({
+  result: z.object({
+    verdict: z
+      .object({
+        outcome: z.enum(outcomes),
+        reasons: z.array(z.object({ code: z.string(), message: z.string() })),
+        anomalies: z.array(z.unknown()),
+      })
+      .refine(({ outcome, reasons }) => outcome !== 'error' || reasons.length > 0),
+  }),
+  files: texts,
+  worker: z.string(),
+})
+
+/** The prefix of all Redis keys. */
+export const REDIS_KEY_PREFIX = 'schism'
+
+export const nameQueue = (session: string, cluster: ClusterName): string => `${session}-${cluster}`
+
+export const nameJob = (number: number): string => `run-${number}`
+export const parseJobNumber = (id: string): number => Number(id.replace('run-', ''))
+
+/** The Redis key under which BullMQ stores a job. */
+export const jobKey = (queue: string, job: string): string => `${REDIS_KEY_PREFIX}:${queue}:${job}`
+
+/**
+ * The key of a job's `Delivery`. A BullMQ return value would be copied into the event stream, and files are too big for
+ * that.
+ */
+export const deliveryKey = (session: string, job: string): string =>
+  `${REDIS_KEY_PREFIX}:delivery:${session}:${job}`

@@ -1,0 +1,220 @@
+/**
+ * Real workers on a real Redis. `npm run bench -- queue` does the same with 300 runs.
+ * @module-tag slow
+ */
+import {
+  appendFileSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import type { CiRecord } from '../../../results/ci/record.ts'
+import { commandIn } from '../../testing/command.ts'
+import { queueEnv, startQueue, startSchism, type TestQueue } from '../../testing/queue.ts'
+import { findFreePort } from './redis.ts'
+
+const root = join(import.meta.dirname, '../../..')
+const cwd = mkdtempSync(join(tmpdir(), 'schism-queue-'))
+const makeFolder = (name: string): string => {
+  mkdirSync(join(cwd, name), { recursive: true })
+  return join(cwd, name)
+}
+const here = { cwd, env: { TMPDIR: makeFolder('tmp') } }
+const SIM = ['--cluster', 'sim', '--jobs', '1', '--allow-code']
+let queue: TestQueue
+beforeAll(async () => {
+  queue = await startQueue()
+})
+afterEach(() => queue.stopWorkers())
+afterAll(async () => {
+  await queue.stop()
+  rmSync(cwd, { recursive: true })
+})
+const schism = commandIn({ cwd, env: queueEnv })
+const HUNT = ['hunt', 'outbox', '--time-limit', '2', '--json']
+
+test('each run counts once, although a worker is killed and Redis loses everything', async () => {
+  const [doomed] = await Promise.all(
+    ['a', 'b'].map((name) => queue.startWorker(name, here, ...SIM)),
+  )
+  const hunt = startSchism([...HUNT, '--seeds', '1..70', '--queue', queue.address], here)
+  const countDone = async () => (await queue.ask('keys', 'schism:*-sim:run-*')).split('\n').length
+  await expect.poll(countDone, { timeout: 120_000 }).toBeGreaterThan(15)
+  doomed!.child.kill('SIGKILL')
+  await queue.restart()
+  const { stdout, stderr, exitCode } = await hunt.child
+  expect(exitCode, stderr).toBe(0)
+  expect(stderr).toMatch(/does not answer; waiting for it\n[\s\S]* is back/)
+  const { trials } = JSON.parse(stdout)
+  expect(trials.map(({ seed }: { seed: number }) => seed)).toEqual(
+    Array.from({ length: 70 }, (_, nth) => nth + 1),
+  )
+  expect(trials.slice(-10)).toEqual(
+    JSON.parse((await schism(...HUNT, '--seeds', '61..70')).stdout).trials,
+  )
+  await queue.stopWorkers()
+  await expect.poll(() => queue.ask('keys', 'schism:*-sim:*')).toBe('')
+  expect(readdirSync(here.env.TMPDIR)).toEqual([])
+})
+
+test('ci gives the same results, files and exit code with a local queue as without one', {
+  tags: ['nightly'],
+}, async () => {
+  const run = { system: 'raft', workload: 'register', cluster: 'sim', timeLimit: 3, rate: 50 }
+  const runs = [run, { ...run, options: { bug: 'RA4' } }]
+  writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs, again: 1 }))
+  const play = async (...more: readonly string[]) => {
+    rmSync(join(cwd, 'results'), { recursive: true, force: true })
+    const { exitCode, stdout } = await commandIn({ cwd })(
+      'ci',
+      'ci.json',
+      '--json',
+      '--jobs',
+      '1',
+      ...more,
+    )
+    const cases = (JSON.parse(stdout) as CiRecord).cases.map(({ tookMs: _, ...one }) => {
+      const folder = join(cwd, 'results/runs/ci', one.run!)
+      const files = readdirSync(folder, { recursive: true }).toSorted()
+      return {
+        ...one,
+        files,
+        input: JSON.parse(readFileSync(join(folder, 'verdict.json'), 'utf8')).input,
+      }
+    })
+    // Normalize the run ids and times, and the line breaks that depend on them.
+    const text = JSON.stringify(cases).replaceAll(
+      /\d{8}T\d{6}(-raft-register-1-)\w{4}|\d\d:\d\d:\d\d/g,
+      '$1',
+    )
+    return { exitCode, cases: JSON.parse(text) }
+  }
+  const alone = await play()
+  expect(alone).toMatchObject({
+    exitCode: 1,
+    cases: [{ result: 'passed' }, { again: { runs: 1 } }],
+  })
+  expect(await play('--queue')).toEqual(alone)
+})
+
+test('workers with a different build, a different file or a full disk are reported, and the others do the work', {
+  tags: ['nightly'],
+}, async () => {
+  const [other, stale, full] = ['other', 'stale', 'full'].map(makeFolder) as [
+    string,
+    string,
+    string,
+  ]
+  const filter = (file: string) => !/\/dist\/(node_modules|types)$/.test(file)
+  for (const part of ['bin', 'dist', 'package.json'])
+    cpSync(join(root, part), join(other, part), { recursive: true, filter })
+  symlinkSync(join(root, 'node_modules'), join(other, 'node_modules'))
+  writeFileSync(join(other, 'dist/systems/reference/raft/more.js'), 'export {}')
+  for (const folder of [cwd, stale])
+    cpSync(join(root, 'harness/testing/simulated-store.mjs'), join(folder, 'store.mjs'))
+  appendFileSync(join(stale, 'store.mjs'), '// an older version')
+  const runs = [{ system: './store.mjs', cluster: 'sim', timeLimit: 1 }]
+  writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs }))
+  const hasDisk = !(
+    await execa('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'none', full], { reject: false })
+  ).failed
+  try {
+    await Promise.all([
+      queue.startWorker('other', { ...here, bin: join(other, 'bin/schism.mjs') }, ...SIM),
+      queue.startWorker('stale', { ...here, cwd: stale }, ...SIM),
+      hasDisk && queue.startWorker('full', { cwd, env: { TMPDIR: full } }, ...SIM),
+    ])
+    const ci = startSchism(['ci', 'ci.json', '--queue', queue.address], here)
+    await ci.awaitText(
+      /worker other takes no runs: it has schism 0\.1\.0\+\w{8}, expected 0\.1\.0\+/,
+    )
+    await ci.awaitText(/worker stale takes no runs: \.\/store.mjs has other content there/)
+    if (hasDisk) await ci.awaitText(/worker full takes no runs: \S+ has less than 100 MB free/)
+    await ci.awaitText(
+      /waiting for a worker that can run simulations: npx schism worker --queue redis:/,
+    )
+    const good = await queue.startWorker('good', here, ...SIM, '--once')
+    expect((await ci.child).exitCode).toBe(0)
+    expect(ci.printed().match(/takes no runs/g)).toHaveLength(hasDisk ? 3 : 2)
+    expect((await good.child).stdout).toBe('worker good executed 1 run')
+  } finally {
+    await queue.stopWorkers()
+    if (hasDisk) await execa('umount', [full])
+  }
+})
+
+test('a run that times out is an error, and the next run still executes', {
+  tags: ['nightly'],
+}, async () => {
+  const run = { system: 'raft', workload: 'register', cluster: 'sim' }
+  const runs = [
+    { ...run, timeLimit: '24h' },
+    { ...run, timeLimit: 1 },
+  ]
+  // Disable retries, because each would wait for the same timeout again.
+  writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs, retries: 0 }))
+  await queue.startWorker('w', here, ...SIM, '--run-timeout', '15s')
+  const { exitCode, stdout } = await schism('ci', 'ci.json', '--json', '--queue', queue.address)
+  expect((JSON.parse(stdout) as CiRecord).cases).toMatchObject([
+    { result: 'error', says: 'worker w: the run did not end within 15.0 s' },
+    { result: 'passed' },
+  ])
+  expect(exitCode).toBe(253)
+})
+
+test('a worker on which every run fails is excluded, and its runs are retried elsewhere', {
+  tags: ['nightly'],
+}, async () => {
+  const broken = makeFolder('broken')
+  for (const folder of [cwd, broken])
+    writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')
+  cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
+  const programs = ['--cluster', 'programs', '--allow-code']
+  await queue.startWorker('broken', { ...here, cwd: broken }, ...programs)
+  await queue.startWorker('good', here, ...programs)
+  const system = ['--program', 'node start.mjs', '-w', 'echo', '--nodes', '1', '--faults', 'none']
+  // In real time, the good worker is busy long enough for the broken one to fail three times.
+  system.push('--cluster', 'programs')
+  const options = ['--time-limit', '1', '--seeds', '1..3', '--json', '--queue', queue.address]
+  const { exitCode, stdout, stderr } = await schism('hunt', ...system, ...options)
+  expect(stderr).toMatch(/^schism: worker broken takes no runs: 3 runs failed there \(/)
+  expect([exitCode, JSON.parse(stdout).trials.length]).toEqual([0, 3])
+})
+
+test('without a worker, the budget still ends a hunt', async () => {
+  const { exitCode, stdout } = await schism(...HUNT, '--budget', '1s', '--queue', queue.address)
+  expect([exitCode, JSON.parse(stdout).trials]).toEqual([2, []])
+  expect((await schism('hunt', 'etcd', '--budget', '1s', '--queue', queue.address)).exitCode).toBe(
+    253,
+  )
+})
+
+test('an address that is not Redis causes a one-line error that hides the password', async () => {
+  const port = await findFreePort()
+  const hunt = async (address: string) => {
+    const { exitCode, stderr } = await schism(...HUNT, '--queue', address)
+    return `${exitCode} ${stderr}`
+  }
+  const place = `schism: --queue redis://:…@127.0.0.1:${port}`
+  expect(await hunt('amqp://host')).toMatch(
+    /^254 schism: --queue amqp:\/\/host: expected redis:[^\n]*$/,
+  )
+  expect(await hunt(`redis://:secret@127.0.0.1:${port}`)).toContain(
+    `253 ${place}: no Redis answers there`,
+  )
+  const web = createServer().listen(port, '127.0.0.1')
+  expect(await hunt(`redis://:secret@127.0.0.1:${port}`)).toBe(
+    `254 ${place}: expected Redis or Valkey, but another kind of server answers`,
+  )
+  web.close()
+})

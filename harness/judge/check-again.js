@@ -1,0 +1,25 @@
+/**
+ * Rules for checking a stored run a second time. A truncated history or a check that hits its limits must not overwrite a
+ * stored verdict.
+ */
+import { hasReason, outcomeOfReason } from '../../results/outcome.ts';
+import { withNotes, withReasons } from './record.ts';
+export const compareWithStored = (fresh, stored) => {
+    // Errors and interrupts are copied from the stored verdict, because they cannot be recomputed from the history.
+    const lasting = stored.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown');
+    const verdict = withReasons(fresh, lasting);
+    const [now, before] = [fresh.events ?? 0, stored.events ?? 0];
+    if (now < before) {
+        const message = `the history has ${now} events, but had ${before} when its verdict was "${stored.outcome}"`;
+        return {
+            verdict: withReasons(verdict, [{ code: 'history-shortened', message }]),
+            replaces: false,
+        };
+    }
+    const wasStopped = hasReason(fresh, 'out-of-time') || hasReason(fresh, 'out-of-memory');
+    if (wasStopped && fresh.valid === 'unknown' && stored.valid !== 'unknown') {
+        const note = `the stored verdict, "${stored.outcome}", stays, because this check did not end`;
+        return { verdict: withNotes(verdict, [note]), replaces: false };
+    }
+    return { verdict, replaces: true };
+};

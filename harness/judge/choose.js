@@ -1,0 +1,215 @@
+import { getOwnValue } from '../../checkers/core/maps.ts';
+import { configureModel, NotInModel } from '../../checkers/core/model.ts';
+import casRegister from '../../checkers/models/cas-register.ts';
+import { unknownIfVacuous } from '../../checkers/weak-consistency/unknown-if-vacuous.ts';
+import { defined } from '../../results/defined.ts';
+import { UsageError } from '../base/errors.ts';
+import { parseOptions } from '../base/options.ts';
+import { suggestion } from '../base/suggestion.ts';
+import { builtInCheckers, builtInModels } from './built-in.ts';
+import { omitRealTimeLevelsFromStats, STRONGEST_ISOLATION } from './no-real-time.ts';
+/** An error in the command-line options themselves, as opposed to an error in one input file. */
+export class OptionError extends UsageError {
+}
+/**
+ * The checkers for a choice, by name.
+ * @param own a user's model, which is used instead of the one that the choice names
+ * @throws OptionError
+ */
+export const chooseCheckers = async (choice, own) => {
+    const name = choice.model;
+    const isolated = await selectIsolationCheckers(name, choice);
+    if (isolated !== undefined)
+        return isolated;
+    const plugIn = await loadChecker(name);
+    // Some names, such as `set`, are both a model and a checker. The checker is used unless a consistency level was
+    // chosen.
+    const chosen = plugIn === undefined || choice.consistency !== undefined
+        ? undefined
+        : configureChecker(name, plugIn, choice);
+    if (chosen !== undefined) {
+        if (plugIn?.against === undefined)
+            return { [name]: chosen };
+        const isPlain = chosen === plugIn.check;
+        return {
+            [name]: isPlain
+                ? await withFallbackLevels(name, chosen)
+                : unknownIfVacuous(chosen, defaultModel),
+        };
+    }
+    const model = own ?? (await loadModel(name));
+    if (model === undefined)
+        throw await notAModelError(name, modelOption(choice));
+    const [option] = Object.keys(choice.options ?? {});
+    if (option !== undefined)
+        throw new OptionError(`--option ${option}: ${name} is a model, and only checkers have options`);
+    return levels(choice.consistency ?? [DEFAULT], applyModelSettings(model, choice));
+};
+/** Applies the chosen options to a checker. */
+const configureChecker = (name, { check, configurable }, { options = {}, initial, initials, failedCas }) => {
+    const start = initialStates({ initial, initials });
+    const begins = Object.keys(start).length > 0;
+    if (failedCas !== undefined)
+        throw checkerWithoutOption(name, 'failed-cas');
+    if (begins && !configurable?.acceptsInitialValues)
+        throw checkerWithoutOption(name, 'initial');
+    const [option] = Object.keys(options);
+    if (option === undefined && !begins)
+        return check;
+    if (configurable === undefined)
+        throw new OptionError(`--option ${option}: ${name} has no options`);
+    const values = parseCheckerOptions(configurable.options, options);
+    return applyOption('initial', () => configurable.configure(values, start));
+};
+const parseCheckerOptions = (declared, given) => {
+    try {
+        return parseOptions(declared, given);
+    }
+    catch (error) {
+        throw error instanceof UsageError ? new OptionError(error.message) : error;
+    }
+};
+/**
+ * Selects transaction checkers at isolation levels. `all` reports the strongest level that the history satisfies.
+ * Undefined if the name is not a transaction checker, or no isolation option was chosen.
+ */
+const selectIsolationCheckers = async (name, choice) => {
+    const isolation = (await loadChecker(name))?.isolation;
+    const { consistency, versionOrder = [], tolerate, hasRealTime = true } = choice;
+    if (isolation === undefined) {
+        if (tolerate !== undefined)
+            throw new OptionError(`--tolerate: only for list-append and rw-register, not for ${name}`);
+        if (versionOrder.length === 0)
+            return undefined;
+        throw new OptionError(`--version-order: ${name} does not infer a version order`);
+    }
+    const wrong = versionOrder.find((source) => !isolation.sources.includes(source));
+    if (wrong !== undefined)
+        throw new OptionError(isolation.sources.length === 0
+            ? `--version-order: not needed, because the reads of ${name} contain the version order`
+            : `unknown version order ${JSON.stringify(wrong)}${suggestion(wrong, isolation.sources)}`);
+    const unknown = tolerate?.find((type) => !isolation.anomalies.includes(type.replace(/-(process|realtime)$/, '')));
+    if (unknown !== undefined)
+        throw new OptionError(`--tolerate: unknown anomaly ${JSON.stringify(unknown)}${suggestion(unknown, isolation.anomalies)}`);
+    if (choice.failedCas !== undefined)
+        return undefined;
+    const levels = (consistency ?? [ALL_LEVELS]).map((level) => {
+        const at = level !== ALL_LEVELS ? level : hasRealTime ? STRONGEST : STRONGEST_ISOLATION;
+        const checker = applyOption('initial', () => isolation.at(at, versionOrder, { ...initialStates(choice), ...(tolerate && { tolerate }) }));
+        if (checker === undefined)
+            throw new OptionError(`unknown consistency ${JSON.stringify(level)}${suggestion(level, [...isolation.levels, ALL_LEVELS])}`);
+        const title = consistency === undefined ? name : level === ALL_LEVELS ? SPECTRUM : level;
+        return [title, hasRealTime ? checker : omitRealTimeLevelsFromStats(checker)];
+    });
+    return Object.fromEntries(levels);
+};
+/** The error for a name that is not a model. */
+export const notAModelError = async (name, option) => {
+    const checkers = await loadAllCheckers();
+    if (checkers.has(name))
+        return checkerWithoutOption(name, option);
+    const known = [...Object.keys(builtInModels), ...checkers.keys()];
+    return new OptionError(`unknown model ${JSON.stringify(name)}${suggestion(name, known)}`);
+};
+const checkerWithoutOption = (name, option) => new OptionError(`--${option}: only works with models, and ${name} is a checker`);
+/** Returns the first option in the user's choice that applies only to models, such as `--consistency`. */
+const modelOption = ({ consistency, failedCas, initial, initials, }) => {
+    if (consistency !== undefined)
+        return 'consistency';
+    if (failedCas !== undefined)
+        return 'failed-cas';
+    return (initial ?? initials) === undefined ? undefined : 'initial';
+};
+/** Applies the chosen settings to a model. */
+export const applyModelSettings = (model, { failedCas, initial, initials }) => {
+    if (failedCas === undefined && initial === undefined && initials === undefined)
+        return model;
+    return applyOption(failedCas === undefined ? 'initial' : 'failed-cas', () => configureModel(model, {
+        ...defined({ failedCas }),
+        ...initialStates({ initial, initials }),
+    }));
+};
+/** Converts the user's initial values to the format that models and checkers expect. */
+const initialStates = ({ initial, initials, }) => ({
+    ...(initial === undefined ? {} : { initial: initial.value }),
+    ...(initials === undefined ? {} : { initials }),
+});
+/** Applies an option to a model or checker. @throws OptionError for an invalid value */
+const applyOption = (option, make) => {
+    try {
+        return make();
+    }
+    catch (error) {
+        if (!(error instanceof NotInModel))
+            throw error;
+        throw new OptionError(`--${option}: ${error.message}`);
+    }
+};
+/** Creates a checker for each named consistency level. The name `all` selects every level. */
+const levels = async (names, model) => {
+    if (names.includes(ALL_LEVELS))
+        return everyLevel(model);
+    const checkers = await Promise.all(names.map(async (name) => {
+        const level = await against(name, model);
+        if (typeof level === 'function')
+            return [name, level];
+        throw new OptionError(level ?? (await unknownLevel(name)));
+    }));
+    return Object.fromEntries(checkers);
+};
+/** The value of `--consistency` that selects every level. The `spectrum` checker implements it. */
+export const ALL_LEVELS = 'all';
+const SPECTRUM = 'spectrum';
+const DEFAULT = 'linearizable';
+/** The model to use when `--model` names a consistency level. */
+const defaultModel = casRegister;
+/** The isolation level that implies all others. */
+const STRONGEST = 'strict-serializable';
+const everyLevel = async (model) => {
+    const spectrum = await against(SPECTRUM, model);
+    if (typeof spectrum === 'function')
+        return { [SPECTRUM]: spectrum };
+    const levels = [...(await loadAllCheckers())].flatMap(([name, plugIn]) => {
+        const level = plugIn.against?.(model);
+        return typeof level === 'function' ? [[name, unknownIfVacuous(level, model)]] : [];
+    });
+    return Object.fromEntries(levels);
+};
+/**
+ * Creates the checker of a consistency level for a model. Returns an error message if the level does not support the model,
+ * and undefined if `name` is not a level.
+ */
+const against = async (name, model) => {
+    const level = (await loadChecker(name))?.against?.(model);
+    if (typeof level === 'string')
+        return `--consistency ${name}: ${level}`;
+    return level && withFallbackLevels(name, level, model);
+};
+/**
+ * Wraps the checker of a consistency level. If it cannot decide a history, the checkers of other levels are tried. A history
+ * with too few operations to judge is reported as unknown.
+ */
+const withFallbackLevels = async (name, level, model = defaultModel) => {
+    // `linearizable` and `spectrum` need no help from other levels. They are the common case, so they skip loading those
+    // checkers.
+    if (name === DEFAULT || name === SPECTRUM)
+        return unknownIfVacuous(level, model);
+    const { atLevel } = await import('../../checkers/weak-consistency/spectrum/at-level.ts');
+    return unknownIfVacuous(atLevel(name, level, model), model);
+};
+const unknownLevel = async (name) => {
+    const checkers = await loadAllCheckers();
+    const known = [...checkers].filter(([, { against }]) => against !== undefined);
+    const names = [...known.map(([name]) => name), ALL_LEVELS];
+    if (checkers.has(name))
+        return `--consistency ${name}: ${name} is a checker, not a consistency level`;
+    if ([...checkers.values()].some(({ isolation }) => isolation?.at(name, []) !== undefined))
+        return `--consistency ${name}: an isolation level, which only works with --model list-append or rw-register`;
+    return `unknown consistency ${JSON.stringify(name)}${suggestion(name, names)}`;
+};
+const loadChecker = async (name) => (await getOwnValue(builtInCheckers, name)?.())?.default;
+const loadModel = async (name) => (await getOwnValue(builtInModels, name)?.())?.default;
+const loadAllCheckers = async () => {
+    const load = async (name) => [name, (await loadChecker(name))];
+    return new Map(await Promise.all(Object.keys(builtInCheckers).map(load)));
+};

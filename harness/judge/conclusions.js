@@ -1,0 +1,69 @@
+/** Combines the verdicts of several runs into the result of a test or a search, with or without an expected violation. */
+import { conclude, outcomeOfReason, outcomes, } from '../../results/outcome.ts';
+/**
+ * Combines verdicts: every run must be valid. If a violation is expected, at least one run must show it instead, and no run
+ * may show an unexpected anomaly.
+ * @param expect the types of the expected anomalies, separated by commas; '' for any
+ * @param more further reasons why the runs together are not valid
+ */
+export const concludeRuns = (verdicts, expect, more = []) => {
+    const reasons = [...verdicts.flatMap((verdict) => verdict.reasons), ...more];
+    if (verdicts.length === 0)
+        reasons.push({ code: 'not-run', message: 'no run has ended' });
+    const found = verdicts.flatMap(({ anomalies }) => anomalies.map(({ type }) => type));
+    return applyExpectation(conclude(reasons, found.length > 0), found, expect);
+};
+const applyExpectation = (plain, found, expect) => {
+    if (expect === undefined)
+        return plain;
+    const types = expect === '' ? found : expect.split(',');
+    const wanted = `expected ${expect === '' ? 'a violation' : `the violation ${types.join(' or ')}`}`;
+    if (plain.outcome === 'valid') {
+        const expected = `${wanted}, found none`;
+        return { ...conclude([{ code: 'not-reproduced', message: expected }]), expected };
+    }
+    if (plain.outcome !== 'violation')
+        return { ...plain, expected: `${wanted}, but there is no verdict` };
+    const others = [...new Set(found)].filter((type) => !types.includes(type));
+    if (others.length === 0) {
+        // The expected violation was found, so unknown verdicts of other runs are ignored. Errors and interrupts still count.
+        const failures = plain.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown');
+        return { ...conclude(failures), expected: `${wanted}: found it` };
+    }
+    const also = found.some((type) => types.includes(type)) ? 'and also ' : '';
+    return { ...plain, expected: `${wanted}, ${also}found ${others.join(', ')}` };
+};
+/** Counts the outcomes of a search, which may have millions of runs. */
+export class OutcomeTally {
+    counts = Object.fromEntries(outcomes.map((one) => [one, 0]));
+    /** One example reason per outcome, taken from the first run with that outcome. */
+    examples = {};
+    anomalies = new Set();
+    get runs() {
+        return outcomes.reduce((sum, outcome) => sum + this.counts[outcome], 0);
+    }
+    /** @param name the run, for messages, such as `seed 7` */
+    add({ outcome, reasons: [reason], anomalies }, name) {
+        this.counts[outcome]++;
+        if (reason)
+            this.examples[outcome] ??= { ...reason, message: `${name}: ${reason.message}` };
+        for (const { type } of anomalies)
+            this.anomalies.add(type);
+    }
+    /**
+     * Some random runs prove nothing, for example because their faults leave no node up. So a search is valid if most of its
+     * runs are, and none has a violation or an error.
+     * @param more further reasons why the search is not valid
+     */
+    conclude(more, expect) {
+        const { counts, examples, anomalies } = this;
+        const reasons = [...more, ...(examples.error ? [examples.error] : [])];
+        if (counts.valid + counts.violation <= counts.unknown) {
+            const why = examples.unknown ? `; ${examples.unknown.message}` : '';
+            const judged = counts.valid + counts.violation;
+            const message = `${judged} of ${this.runs} runs have a verdict, which is too few${why}`;
+            reasons.push({ code: 'too-few-verdicts', message });
+        }
+        return applyExpectation(conclude(reasons, anomalies.size > 0), [...anomalies], expect);
+    }
+}

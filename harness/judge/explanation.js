@@ -1,0 +1,37 @@
+/** A partial linearization is cut to this many operations, keeping those closest to the violation. */
+const ORDERED_MAX = 10000;
+/** Adds explanations to a violation that a model-based checker found. */
+export const explainViolation = async (verdict, checkers, history, limits) => {
+    const [found] = Object.entries(checkers).flatMap(([name, { model }]) => verdict.checkers[name]?.valid === false && model !== undefined ? [{ name, model }] : []);
+    if (found === undefined)
+        return verdict;
+    const partial = verdict.witness === undefined ? await findPartialOrder(found.model, history, limits) : {};
+    return { ...verdict, ...partial, ...(await findPlacement(found.model, history, limits)) };
+};
+const findPartialOrder = async (model, history, limits) => {
+    const { findWitness } = await import('../../checkers/strong-consistency/linearizable/witness.ts');
+    const found = findWitness(history, model, limits);
+    return found.valid === false ? { witness: { ...found, partial: bounded(found.partial) } } : {};
+};
+const bounded = (partial) => {
+    const before = partial.ops.length - ORDERED_MAX;
+    return before <= 0 ? partial : { ...partial, ops: partial.ops.slice(before), before };
+};
+const findPlacement = async (model, history, limits) => {
+    const { default: spectrum } = await import('../../checkers/weak-consistency/spectrum/index.ts');
+    const place = spectrum.against(model);
+    if (typeof place === 'string')
+        return {};
+    const { valid, stats, ...rest } = place(history, limits);
+    if (valid !== false)
+        return {};
+    const text = (name) => String(stats?.[name] ?? '');
+    return {
+        placement: {
+            strongest: text('strongest'),
+            weakestBroken: text('weakestBroken'),
+            ...(stats?.undecided === undefined ? {} : { undecided: text('undecided') }),
+            anomalies: 'anomalies' in rest ? rest.anomalies : [],
+        },
+    };
+};

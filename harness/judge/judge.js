@@ -1,0 +1,62 @@
+/** Checks one run and writes its report, within limits of time and memory. */
+import { History } from '../../checkers/core/history/history.ts';
+import { hasLoadedUserFiles } from './own-plug-ins.ts';
+import { JudgePool } from './pool.ts';
+/**
+ * Checks one run and creates its report. A malformed input results in a verdict, not an exception.
+ * @throws on a bug in a checker
+ */
+export const judgeRun = async (input, limits, reportMode) => {
+    const judge = new RunJudge();
+    try {
+        return await judge.judge(input, limits, reportMode);
+    }
+    finally {
+        judge.close();
+    }
+};
+const startCheckerThread = (limits, reportMode) => new JudgePool(limits, reportMode, 1);
+/** Checks runs as `judgeRun` does, and keeps its thread for the next run. Starting a thread costs more than checking a short run. */
+export class RunJudge {
+    startThread;
+    hasUserFiles;
+    idle;
+    constructor(startThread = startCheckerThread, hasUserFiles = hasLoadedUserFiles) {
+        this.startThread = startThread;
+        this.hasUserFiles = hasUserFiles;
+    }
+    async judge(input, limits, reportMode) {
+        // A thread learns the secrets that it must mask from its copy of the environment.
+        const settings = JSON.stringify([limits, reportMode, process.env]);
+        // A user's checker may keep state in its module, and a thread may load only the files that were known at its start.
+        const isReusable = !this.hasUserFiles();
+        if (!isReusable || this.idle?.settings !== settings)
+            this.close();
+        const pool = this.idle?.pool ?? this.startThread(limits, reportMode);
+        this.idle = undefined;
+        const judged = await pool.judge(input).catch((error) => {
+            pool.close();
+            throw error;
+        });
+        if (isReusable && this.idle === undefined)
+            this.idle = { pool, settings };
+        else
+            pool.close();
+        return withReport(judged);
+    }
+    /** Stops the idle thread. A later check starts a new one. */
+    close() {
+        this.idle?.pool.close();
+        this.idle = undefined;
+    }
+}
+/**
+ * Ensures that a result has a report. If the worker was terminated first, the report is made from the verdict alone, without
+ * the history.
+ */
+export const withReport = async (judged) => {
+    if (judged.report !== undefined)
+        return { ...judged, report: judged.report };
+    const { reportForeignHistory } = await import('./report.ts');
+    return { ...judged, report: reportForeignHistory(judged.verdict, History.from([])) };
+};

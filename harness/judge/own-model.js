@@ -1,0 +1,157 @@
+import { copyValue, formatValue, fromRecordable, UncomparableValue, } from '../../checkers/core/js-values.ts';
+import { messageOf, UsageError } from '../base/errors.ts';
+import { suggestion } from '../base/suggestion.ts';
+/** The result recorded for a call that blocked forever. The model accepts it only in a state where `step` returns false. */
+export const BLOCKED = { $js: 'never returned' };
+/**
+ * Converts a user's model to the model interface of the checkers.
+ * @throws UsageError if the model is malformed, or later if its `step` misbehaves
+ */
+export const adaptModel = (given, options = {}) => {
+    const stepper = new Stepper(given, options);
+    const { model } = stepper;
+    const readOnly = new Set(model.readOnly);
+    const pure = (op) => readOnly.has(op.recorded.f) || op.result === BLOCKED.$js;
+    const adapted = {
+        name: options.place ?? 'of the test',
+        summary: "a user's model",
+        init: stepper.guard('init', () => stepper.withKey(copyValue(model.init))),
+        operation: (recorded) => {
+            if (recorded.outcome === 'fail')
+                return undefined;
+            const result = recorded.outcome === 'ok' ? stepper.format(recorded.result) : undefined;
+            return { recorded, call: formatCall(recorded), result };
+        },
+        step: (state, op) => {
+            const step = stepper.step(state, op);
+            if (op.result === BLOCKED.$js)
+                return step === false ? state : undefined;
+            if (step === false || !step.isAsRecorded)
+                return undefined;
+            if (pure(op) && step.after.key !== state.key)
+                throw stepper.refuse(`readOnly lists ${op.recorded.f}, but ${op.call} changed the state`);
+            return step.after;
+        },
+        pure,
+        stateKey: ({ key }) => key,
+        opKey: ({ recorded, result }) => JSON.stringify([
+            recorded.f,
+            recorded.key,
+            stepper.guard(`the argument of ${recorded.f}`, () => formatValue(fromRecordable(recorded.value), 'kept')),
+            result ?? null,
+        ]),
+        ...(model.partition && { partition: (op) => stepper.partition(op) }),
+        describe: ({ call, result }) => `called ${call}${describeResult(result)}`,
+        describeExpected: (state, op) => {
+            const step = stepper.step(state, op);
+            const where = `in the state ${truncateText(state.key)}, the model`;
+            if (step === false)
+                return `${where} does not allow ${op.call}`;
+            if (op.result === BLOCKED.$js)
+                return `${where} lets ${op.call} return`;
+            const expected = step.expected === 'undefined' ? 'no result' : truncateText(step.expected);
+            return `${where} expects ${expected} from ${op.call}`;
+        },
+    };
+    return adapted;
+};
+/** Formats a call as `deposit(5)`, or as `write(x, 5)` if it has a key. */
+export const formatCall = ({ f, key, value, }) => {
+    const texts = [key, value == null ? undefined : truncateText(formatValue(value))];
+    return `${f}(${texts.filter((text) => text !== undefined).join(', ')})`;
+};
+const describeResult = (result) => {
+    if (result === BLOCKED.$js)
+        return ', which never returned, and still waited';
+    return result === undefined || result === 'undefined' ? '' : ` and got ${truncateText(result)}`;
+};
+export const truncateText = (text) => text.length <= 100 ? text : `${text.slice(0, 70)}…${text.slice(-26)}`;
+const MEMBERS = ['init', 'step', 'readOnly', 'partition', 'stateKey'];
+/** Calls the user's functions, and turns their mistakes into errors that name the call. */
+class Stepper {
+    options;
+    model;
+    constructor(given, options) {
+        this.options = options;
+        const model = Object(given);
+        if (typeof model.step !== 'function' || !('init' in model))
+            throw this.refuse('expected { init, step }: an initial state and a step function');
+        const unknown = Object.keys(model).find((name) => !MEMBERS.includes(name));
+        if (unknown !== undefined)
+            throw this.refuse(`unknown member ${unknown}${suggestion(unknown, MEMBERS)}`);
+        if (model.readOnly !== undefined && !Array.isArray(model.readOnly))
+            throw this.refuse('readOnly: expected a list of names of operations');
+        this.model = model;
+    }
+    step(state, op) {
+        return this.guard(`step of ${op.call} in the state ${truncateText(state.key)}`, () => {
+            const before = this.model.stateKey ? state.value : copyValue(state.value);
+            const step = this.model.step(before, toCall(op));
+            // Detect a step that mutated the original state. That can happen if the state has parts that cannot be copied.
+            if (this.withKey(state.value).key !== state.key)
+                throw new Error('it changed a state in place that cannot be copied; return a new state');
+            if (step === false)
+                return false;
+            requireStep(step);
+            const expected = this.format(step.result);
+            const isEcho = this.options.isForFiles &&
+                !('result' in step) &&
+                op.result === this.format(op.recorded.value);
+            const isAsRecorded = op.result === undefined || op.result === expected || isEcho;
+            return { after: this.withKey(step.state), expected, isAsRecorded };
+        });
+    }
+    partition(op) {
+        return this.guard(`partition of ${op.call}`, () => {
+            const key = this.model.partition(toCall(op));
+            if (typeof key === 'string' || typeof key === 'number')
+                return key;
+            throw new Error(`it returned ${formatValue(key)}, expected a text or a number for every call`);
+        });
+    }
+    /**
+     * Pairs a state with the key by which states are compared. The key preserves entry order, which matters for models such as
+     * an LRU cache.
+     */
+    withKey(value) {
+        const key = this.model.stateKey ? this.model.stateKey(value) : value;
+        return { value, key: formatValue(key, 'kept') };
+    }
+    format(result) {
+        return formatValue(this.options.isForFiles ? (result ?? undefined) : result);
+    }
+    guard(what, work) {
+        try {
+            return work();
+        }
+        catch (error) {
+            const isState = error instanceof UncomparableValue && what === 'init';
+            const hint = isState ? ', or give the model a stateKey' : '';
+            throw this.refuse(`${what}: ${messageOf(error)}${hint}`, error);
+        }
+    }
+    refuse(problem, cause) {
+        return new UsageError(`${this.options.place ?? 'model'}: ${problem}`, { cause });
+    }
+}
+const toCall = ({ recorded: { f, key, value, result }, result: text }) => {
+    const hasResult = text !== undefined && text !== BLOCKED.$js;
+    return {
+        f,
+        value: fromRecordable(value),
+        ...(key === undefined ? {} : { key }),
+        hasResult,
+        // The result is decoded only if the model reads it, because some results in history files exist only as text.
+        get result() {
+            return hasResult ? fromRecordable(result) : undefined;
+        },
+    };
+};
+const requireStep = (step) => {
+    if (typeof step?.then === 'function')
+        throw new Error('it returned a promise; a step must not be async');
+    const names = typeof step === 'object' && step !== null ? Object.keys(step) : [];
+    if (names.includes('state') && names.every((name) => name === 'state' || name === 'result'))
+        return;
+    throw new Error(`it returned ${truncateText(formatValue(step))}, expected { state, result } or false`);
+};

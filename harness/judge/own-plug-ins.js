@@ -1,0 +1,116 @@
+/**
+ * Plug-ins from a user's files. Every workload, fault, template and checker that such a file exports joins the catalog. The
+ * default export is named after the file, and a named export after its identifier: `deadBattery` is `dead-battery`.
+ *
+ * The checker thread loads the files again, but only those that its parent thread has loaded, whatever `run.json` says.
+ * Checking a run from an untrusted source must not execute its code.
+ */
+import { basename, extname, resolve } from 'node:path';
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import { listPlugInNames } from '../base/catalog.ts';
+import { kindOfDefinition } from '../base/define.ts';
+import { UsageError } from '../base/errors.ts';
+import { listApplicableCheckers, listRunFiles, withOwnCheckers } from './own-checkers.ts';
+import { checkDefinition, importFile } from './user-file.ts';
+/** The member of the catalog for each kind of definition. A run has one system, so systems are not collected. */
+const places = {
+    workload: 'workloads',
+    fault: 'faults',
+    template: 'templates',
+    checker: 'checkers',
+};
+const NONE = {
+    workloads: new Map(),
+    faults: new Map(),
+    templates: new Map(),
+    checkers: new Map(),
+};
+const LOADED = 'files of the user that this process has loaded';
+/** The absolute paths of the user's files that this process has loaded. */
+const listLoaded = () => getEnvironmentData(LOADED) ?? [];
+export const hasLoadedUserFiles = () => listLoaded().length > 0;
+/**
+ * Adds a loaded file's definitions to the catalog, and allows threads started later to load the file too.
+ * @param isWorkloadFile whether the user has named the file as a workload, which is then its default export
+ * @throws UsageError
+ */
+export const addDefinitions = (catalog, file, exports, isWorkloadFile = false) => {
+    if (isWorkloadFile)
+        checkDefinition('workload', file, exports.default);
+    let all = catalog;
+    for (const [exportName, found] of Object.entries(exports)) {
+        const isDefault = exportName === 'default';
+        const kind = isDefault && isWorkloadFile ? 'workload' : findKind(found);
+        if (kind === undefined)
+            continue;
+        checkDefinition(kind, isDefault ? file : `${file}: ${exportName}`, found);
+        const plugIn = {
+            ...found,
+            origin: { file, exportName },
+            ...(isDefault && kind === 'workload' && { file }),
+        };
+        all = addPlugIn(all, kind, plugIn);
+    }
+    setEnvironmentData(LOADED, [...new Set([resolve(file), ...listLoaded()])]);
+    return all;
+};
+const findKind = (found) => {
+    const kind = kindOfDefinition(found);
+    return kind === 'simulation' ? undefined : kind;
+};
+const addPlugIn = (catalog, kind, plugIn) => {
+    const { file, exportName } = plugIn.origin;
+    const plain = exportName === 'default' ? basename(file, extname(file)) : toKebabCase(exportName);
+    const name = listPlugInNames(places[kind]).includes(plain) ? `own-${plain}` : plain;
+    const known = catalog[places[kind]];
+    const other = known.get(name)?.origin;
+    if (other !== undefined &&
+        (resolve(other.file) !== resolve(file) || other.exportName !== exportName))
+        throw new UsageError(`${file}: ${other.file} has a ${kind} named ${name}, too: rename one`);
+    return { ...catalog, [places[kind]]: new Map([...known, [name, plugIn]]) };
+};
+const toKebabCase = (name) => name.replaceAll(/(?<=[a-z\d])(?=[A-Z])|_/g, '-').toLowerCase();
+/** Adds the definitions in these files. @throws UsageError, also for a file that defines nothing */
+export const withOwnPlugIns = async (catalog, { workloadFiles = [], plugIns = [] }) => {
+    let all = catalog;
+    for (const file of plugIns) {
+        const before = all;
+        all = addDefinitions(all, file, await importFile(file));
+        if (all === before)
+            throw new UsageError(`${file}: exports no plug-in: expected the result of defineFault, defineChecker, defineWorkload or defineTemplate`);
+    }
+    for (const file of workloadFiles)
+        all = addDefinitions(all, file, await importFile(file), true);
+    return all;
+};
+export const listCheckers = (file, exports) => addDefinitions(NONE, file, exports).checkers;
+/** Loads the definitions in the files passed to `schism check`. @throws UsageError */
+export const loadNamedFiles = ({ ownFiles = {}, }) => withOwnPlugIns(NONE, ownFiles);
+/** Loads the files that the user named for this check, or else the run's files that this process has already loaded. */
+const loadForRun = async (run, input) => {
+    if (input.ownFiles !== undefined)
+        return loadNamedFiles(input);
+    let all = NONE;
+    for (const file of listRunFiles(run))
+        if (listLoaded().includes(resolve(file)))
+            all = addDefinitions(all, file, await importFile(file), file === run.workloadFile);
+    return all;
+};
+/**
+ * The workload of a run, with the user's checkers.
+ * @param builtIn its workload, if that comes with schism
+ * @throws UsageError if the user has not named a file that the run needs
+ */
+export const findOwnWorkload = async (run, input, builtIn) => {
+    const own = await loadForRun(run, input);
+    const workload = builtIn ?? own.workloads.get(run.workload);
+    if (workload === undefined) {
+        const option = run.workloadFile === undefined ? '--plug-in' : '--workload';
+        throw new UsageError(`${input.path}: unknown workload ${run.workload}; if it is your own, add ${option} FILE`);
+    }
+    const missing = run.checkers?.find((name) => !own.checkers.has(name));
+    if (missing !== undefined)
+        throw new UsageError(`${input.path}: the run was judged by your own checker ${missing}; add --plug-in FILE with the file that exports it`);
+    // Use every applicable checker in the user's files, including checkers that were written after the run.
+    return withOwnCheckers(workload, { checkers: listApplicableCheckers(workload, own.checkers) }, own);
+};

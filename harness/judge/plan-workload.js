@@ -1,0 +1,113 @@
+/** Derives the generators and checkers of a run from its record. */
+import { answersChecker } from '../../checkers/run/answers.ts';
+import { assertionChecker } from '../../checkers/run/assertions.ts';
+import { completionChecker } from '../../checkers/run/completion.ts';
+import { createFaultEffectChecker } from '../../checkers/run/faults.ts';
+import { excuseOutages } from '../../checkers/run/outage.ts';
+import { createPerformanceChecker } from '../../checkers/run/performance.ts';
+import { crashChecker } from '../../checkers/run/processes.ts';
+import { createProgressChecker } from '../../checkers/run/progress.ts';
+import { recoveryChecker } from '../../checkers/run/recovery.ts';
+import { relaxForScript } from '../../checkers/run/script.ts';
+import { excuseForcedDataLoss } from '../../checkers/run/tolerance.ts';
+import { defined } from '../../results/defined.ts';
+import { parseLatencyGoals } from '../../results/run-parameters.ts';
+import { testsProgram } from '../../results/user-system.ts';
+import { UsageError } from '../base/errors.ts';
+import { readOwnOptions } from '../base/options.ts';
+import { random } from '../base/random.ts';
+import { findJudgedPromise, findLevel, noteAllowedAnomalies } from './promise.ts';
+/**
+ * Plans the workload at the level that checks the claimed consistency model.
+ * @throws UsageError if the workload cannot check that model
+ */
+const planForPromise = (run, workload, claimed) => {
+    const level = findLevel(workload, claimed);
+    if (level === undefined)
+        throw new UsageError(`workload ${run.workload} cannot judge the promise ${claimed}: choose a checker with --model`);
+    return workload.plan({
+        random: random(run.seed).fork('workload'),
+        threads: run.concurrency,
+        options: readOwnOptions(workload, run.options),
+        claimed,
+        level,
+        timestampOrder: run.claim.timestampOrder,
+    });
+};
+/**
+ * Returns the checkers for a stored run. Beyond the checkers of `planWorkload`, they add notes about anomalies that the
+ * promised model allows.
+ */
+export const planCheckersWithNotes = (run, workload) => {
+    const { checkers } = planWorkload(run, workload);
+    const promise = findJudgedPromise(run.claim);
+    const [strongest] = Object.keys(workload.promises ?? {});
+    if (strongest === undefined || strongest === findLevel(workload, promise))
+        return checkers;
+    const own = Object.keys(planForPromise(run, workload, promise).checkers);
+    const promised = Object.fromEntries(own.map((name) => [name, checkers[name]]));
+    const stronger = planForPromise(run, workload, strongest).checkers;
+    return { ...checkers, ...noteAllowedAnomalies(promised, stronger, run.claim.model) };
+};
+const withoutClients = () => ({
+    valid: 'unknown',
+    reason: "--rate 0 makes no operations to judge; the nodes' logs are in the run's logs/",
+});
+const describeRequested = (run) => ({
+    // Scripted calls have no target rate.
+    rate: run.schedule.calls === undefined ? run.rate : 0,
+    timeLimitS: run.timeLimitS,
+    concurrency: run.concurrency,
+    latencyMs: Number(run.options.latency ?? 0),
+    timeoutMs: run.operationTimeoutMs,
+});
+/** The workload's plan, which depends only on `run.json`. */
+export const planWorkload = (run, workload) => {
+    const plan = planForPromise(run, workload, findJudgedPromise(run.claim));
+    const progress = run.progress &&
+        createProgressChecker({ ...run.progress, isEachPartJudged: workload.client !== 'lock' });
+    const { expectLatency, expectMessagesPerOp: messagesPerOp, expectAvailability: availability, } = run;
+    const isProgram = testsProgram(run);
+    const goals = {
+        latencyMs: parseLatencyGoals(expectLatency ?? '') ?? {},
+        messagesPerOp,
+        availability,
+        requested: isProgram ? describeRequested(run) : undefined,
+    };
+    const isMeasured = isProgram || (expectLatency ?? messagesPerOp ?? availability) !== undefined;
+    const performance = isMeasured
+        ? createPerformanceChecker(goals, isProgram ? plan.checkers.set : undefined)
+        : undefined;
+    const stats = run.rate === 0 ? withoutClients : undefined;
+    const checkers = { ...plan.checkers, ...defined({ progress, performance, stats }) };
+    const isScripted = run.schedule.calls !== undefined;
+    const wrapped = Object.entries(checkers).map(([name, check]) => [
+        name,
+        excuseOutages(check === progress || check === performance ? 'liveness' : 'final reads', excuseForcedDataLoss(isScripted ? relaxForScript(check, workload.safe) : check)),
+    ]);
+    return { ...plan, checkers: withRunCheckers(run, Object.fromEntries(wrapped)) };
+};
+/**
+ * Adds the checkers that apply to every workload. The checkers for crashes and malformed answers come first, because these
+ * often cause the other anomalies, and reports headline the first anomaly. Assertions come last, because harm
+ * that clients have seen is the stronger proof.
+ */
+export const withRunCheckers = (run, own) => {
+    const { schedule, lenientFaults, cluster } = run;
+    const hasServers = cluster === 'lockstep' ? !testsProgram(run) : cluster === 'docker' || cluster === 'vm';
+    const first = {
+        'run-processes': excuseOutages('exits', excuseForcedDataLoss(crashChecker)),
+        'run-answers': answersChecker,
+    };
+    const last = {
+        'run-recovery': excuseOutages('liveness', recoveryChecker),
+        'run-completion': completionChecker,
+        'run-faults': createFaultEffectChecker({
+            planned: schedule.episodes.length,
+            isLenient: lenientFaults,
+            mustBeNoticed: hasServers,
+        }),
+        ...(run.assertions === 'on' && { 'run-assertions': excuseForcedDataLoss(assertionChecker) }),
+    };
+    return { ...first, ...own, ...last };
+};

@@ -1,0 +1,73 @@
+/** Checks inputs on worker threads, each within limits of time and memory. */
+import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
+import { makeUnjudgedVerdict } from '../../results/unjudged.ts';
+import { UsageError } from '../base/errors.ts';
+import { workerPool } from '../base/worker-pool.ts';
+import { outOfMemory, outOfTime } from './limits.ts';
+import { withReasons } from './record.ts';
+/** A worker is terminated when a check has taken this multiple of its time limit. */
+const GRACE = 1.1;
+/** The time limit for the steps before and after the checkers (reading the history, reporting), ms. */
+const LOAD_AND_REPORT_MS = 60000;
+export class JudgePool {
+    limits;
+    reportMode;
+    pool;
+    /** @param threads number of inputs to check in parallel */
+    constructor(limits, reportMode, threads) {
+        this.limits = limits;
+        this.reportMode = reportMode;
+        const { memoryBytes } = limits;
+        this.pool = workerPool(new URL('./worker.js', import.meta.url), { threads, memoryBytes });
+    }
+    /**
+     * Checks an input. Bad content gives a verdict, not an exception.
+     * @throws UsageError for invalid options; an Error on a bug in a checker
+     */
+    async judge(input, timeoutMs = this.limits.timeoutMs) {
+        const { reportMode } = this;
+        const limits = { ...this.limits, timeoutMs };
+        const { port1: steps, port2: port } = new MessageChannel();
+        const expired = new AbortController();
+        let verdict;
+        let timer;
+        const hear = (step) => {
+            if ('verdict' in step)
+                verdict = step.verdict;
+            if (step.kind === 'violation')
+                return;
+            clearTimeout(timer);
+            const ms = step.kind === 'loaded' ? limits.timeoutMs * GRACE : LOAD_AND_REPORT_MS;
+            timer = setTimeout(() => expired.abort(), ms);
+        };
+        steps.on('message', hear);
+        try {
+            const task = { input, limits, reportMode, steps: port };
+            const answer = await this.pool.run(task, { transferList: [port], signal: expired.signal });
+            if ('wrongOption' in answer)
+                throw new UsageError(answer.wrongOption);
+            return answer;
+        }
+        catch (error) {
+            const isOutOfMemory = error.code === 'ERR_WORKER_OUT_OF_MEMORY';
+            if (!isOutOfMemory && !expired.signal.aborted)
+                throw error;
+            // Read the worker's remaining messages: it may have sent the verdict before it hit a limit while writing the report.
+            for (let last = receiveMessageOnPort(steps); last; last = receiveMessageOnPort(steps))
+                hear(last.message);
+            const reason = isOutOfMemory ? outOfMemory(limits) : outOfTime(limits);
+            verdict ??= input.verdict;
+            return {
+                verdict: verdict ?? withReasons(makeUnjudgedVerdict(input.path, reason), input.reasons ?? []),
+            };
+        }
+        finally {
+            clearTimeout(timer);
+            steps.close();
+        }
+    }
+    /** Stops all threads. Pending checks never resolve. */
+    close() {
+        void this.pool.destroy();
+    }
+}

@@ -1,0 +1,100 @@
+import { findObservations, } from '../../checkers/shared/fault-events.ts';
+/** Separates the sorted names of active faults from the message type. */
+const SEPARATOR = ': ';
+const kindOfAssertion = (message) => `assertion, ${message}`;
+export class Situations {
+    activeFaults = new Map();
+    /** Active faults → message types received meanwhile. */
+    seen = new Map();
+    current = new Set();
+    constructor() {
+        this.updateCurrent();
+    }
+    /** Handles an event of the history: a fault that took effect or was healed. */
+    handleEvent({ process, f, type, value }) {
+        if (process !== 'nemesis' || f === 'observe')
+            return;
+        const record = value;
+        if (record.phase === 'injected' && type === 'ok')
+            this.activeFaults.set(record.episode, f);
+        else if (record.phase === 'healed')
+            this.activeFaults.delete(record.episode);
+        else
+            return;
+        this.updateCurrent();
+    }
+    /** Records that a node received a message of this type. */
+    recordMessage(kind) {
+        this.current.add(kind);
+    }
+    /** Records that a node reached a `sometimes` or `reachable` assertion. */
+    recordAssertion(message) {
+        this.current.add(kindOfAssertion(message));
+    }
+    /** All situations, as `kill+partition: request-vote`. */
+    list() {
+        return [...this.seen].flatMap(([faults, kinds]) => [...kinds].map((kind) => `${faults}${SEPARATOR}${kind}`));
+    }
+    updateCurrent() {
+        const faults = [...new Set(this.activeFaults.values())].toSorted().join('+') || 'no fault';
+        const known = this.seen.get(faults);
+        this.current = known ?? new Set();
+        if (known === undefined)
+            this.seen.set(faults, this.current);
+    }
+}
+/** The message type of a situation. */
+export const parseMessageKind = (situation) => situation.slice(situation.indexOf(SEPARATOR) + SEPARATOR.length);
+/** The active faults of a situation; empty for `no fault`. */
+export const parseActiveFaults = (situation) => {
+    const text = situation.slice(0, situation.indexOf(SEPARATOR));
+    return text === 'no fault' ? [] : text.split('+');
+};
+/**
+ * Lists the situations of a real system. schism cannot see its messages, so it uses operation outcomes, error types, leader
+ * changes, log warnings and reached assertions instead.
+ */
+export const listSituations = (history, lines, assertions = []) => {
+    const situations = new Situations();
+    const begun = findObservations(history, 'phase')[0]?.time ?? 0;
+    const warnings = lines.flatMap((line) => line.trouble && line.at !== undefined ? [{ at: line.at, kind: kindOfLine(line) }] : []);
+    const reached = assertions.flatMap(({ message, atMs }) => atMs === undefined ? [] : [{ at: begun + atMs * 1e6, kind: kindOfAssertion(message) }]);
+    const marks = [...warnings, ...reached].toSorted((a, b) => b.at - a.at);
+    let leaders;
+    for (const event of history) {
+        while (marks.length > 0 && marks.at(-1).at <= event.time)
+            situations.recordMessage(marks.pop().kind);
+        situations.handleEvent(event);
+        const primaries = readPrimaries(event);
+        if (primaries === undefined) {
+            if (event.process !== 'nemesis' && event.type !== 'invoke')
+                situations.recordMessage(kindOf(event));
+        }
+        else if (primaries !== '') {
+            if (leaders !== undefined && leaders !== primaries)
+                situations.recordMessage('leader change');
+            leaders = primaries;
+        }
+    }
+    // The last records of an SDK are read after the last event.
+    for (const mark of marks)
+        if (reached.includes(mark))
+            situations.recordMessage(mark.kind);
+    return situations.list();
+};
+const readPrimaries = ({ process, f, value }) => {
+    if (process !== 'nemesis' || f !== 'observe')
+        return undefined;
+    const observation = value;
+    return observation.kind === 'primaries' ? observation.primaries.join() : undefined;
+};
+/** Classifies a log line by its first twelve words. Words with digits are skipped, because times, addresses and ids vary. */
+const kindOfLine = ({ text }) => `log, ${(text.match(/\b[a-z]{3,}\b/gi) ?? []).slice(0, 12).join(' ')}`;
+/** An operation's outcome and error type, without addresses, numbers and details. */
+const kindOf = ({ type, error }) => error === undefined
+    ? type
+    : `${type}, ${error
+        .replaceAll(/\S*\d\S*/g, '#')
+        .split(/[:;(\n]/)[0]
+        .trim()
+        .slice(0, 60)}`;

@@ -1,0 +1,122 @@
+/**
+ * Predicates on the values in a history. They tell apart workloads with the same operation names. A set and a counter both
+ * have `add` and `read`, and some reads return a version beside the value, or everything ever written. Checked as a
+ * register, such a history would show false violations.
+ */
+import { INVOKE, NEMESIS, NONE, OK } from '../../checkers/core/history/history.ts';
+import { TRANSACTION } from '../../checkers/core/history/values.ts';
+import { primitive } from '../../checkers/core/model.ts';
+import { readLockOperation } from '../../checkers/models/locks/operations.ts';
+import { getRecordedOperation } from '../../checkers/shared/part.ts';
+/** Values of operations with these names: their arguments (`INVOKE`) or their results (`OK`). */
+function* valuesOf({ columns, fs, length }, names, at) {
+    const { f, process, type, value } = columns;
+    const wanted = fs.map((name) => names.includes(name));
+    for (let position = 0; position < length; position++)
+        if (wanted[f[position]] && type[position] === at && process[position] !== NEMESIS)
+            yield value.at(position) ?? null;
+}
+const every = (values, test) => {
+    for (const value of values)
+        if (!test(value))
+            return false;
+    return true;
+};
+/** Whether the arguments of these operations all pass a test. */
+export const everyArgumentMatches = (history, names, test) => every(valuesOf(history, names, INVOKE), test);
+/** Whether the results of these operations are all null or pass a test. */
+export const everyResultMatches = (history, names, test) => every(valuesOf(history, names, OK), (value) => value === null || test(value));
+/**
+ * Returns a predicate for values that may have been written. A scalar only needs the right type, since a store may corrupt
+ * values. A list or map must be equal, except that its keys may have become strings.
+ */
+const oneOf = (put) => {
+    const known = new Set();
+    for (const value of put)
+        known.add(kindOf(value));
+    return (value) => value === null || known.has(kindOf(value));
+};
+const kindOf = (value) => typeof value === 'object' ? String(primitive(value)).replaceAll('\\"', '') : typeof value;
+/** Whether these operations return single values that other operations have written. */
+export const returnsWrittenValues = (history, names, put) => everyResultMatches(history, names, oneOf(valuesOf(history, put, INVOKE)));
+/** Whether reads return lists of values that other operations have written. */
+export const readsListWrittenValues = (history, put) => {
+    const isElement = oneOf(valuesOf(history, [put], INVOKE));
+    // Only the first few elements of each read are tested, because reads of a large set are long.
+    return everyResultMatches(history, ['read'], (read) => Array.isArray(read) && read.slice(0, SAMPLED_ELEMENTS).every(isElement));
+};
+const SAMPLED_ELEMENTS = 8;
+/** Whether some read contains the same value twice, as when several rows all hold the last write. */
+export const repeatsValues = (history) => !everyResultMatches(history, ['read'], (read) => !Array.isArray(read) || new Set(read.map(primitive)).size === read.length);
+/** Whether reads have no arguments and return a single value that was written. */
+export const isRegister = (history) => !hasReadArguments(history) && everyResultMatches(history, ['read'], oneOf(writtenIn(history)));
+/**
+ * Whether reads have an argument, such as a key or a value to look up: the invocation has a value that differs from the
+ * result. Some tools also copy the result into the invocation, which does not count.
+ */
+const hasReadArguments = ({ columns, fs, length }) => {
+    const { f, process, type, partner, value } = columns;
+    const read = fs.indexOf('read');
+    for (let position = 0; position < length; position++) {
+        if (f[position] !== read || type[position] !== INVOKE || process[position] === NEMESIS)
+            continue;
+        const asked = primitive(value.at(position));
+        const completion = partner[position];
+        if (asked === null)
+            continue;
+        if (completion === NONE || type[completion] !== OK)
+            return true;
+        if (primitive(value.at(completion)) !== asked)
+            return true;
+    }
+    return false;
+};
+/**
+ * Whether acquires return fencing tokens or leases, which a mutex does not have; `unordered` if a token is a string.
+ */
+export const findLockTokens = (history) => {
+    const { f, process, type } = history.columns;
+    const acquire = history.fs.indexOf('acquire');
+    let found;
+    for (let position = 0; position < history.length; position++) {
+        if (f[position] !== acquire || type[position] !== INVOKE || process[position] === NEMESIS)
+            continue;
+        const recorded = getRecordedOperation(history, position);
+        const op = readLockOperation(recorded);
+        if (op?.f !== 'acquire')
+            continue;
+        // A bare string result does not count as a token, because it may be the name of the lock or of its holder.
+        if (typeof op.token === 'string') {
+            if (typeof recorded.result === 'object')
+                return 'unordered';
+        }
+        else if (op.token !== undefined || op.until < Number.POSITIVE_INFINITY)
+            found = 'ordered';
+    }
+    return found;
+};
+function* writtenIn(history) {
+    yield* valuesOf(history, ['write'], INVOKE);
+    for (const pair of valuesOf(history, ['cas'], INVOKE))
+        if (Array.isArray(pair))
+            yield* pair;
+}
+/** Whether all client operations are lists of these micro-operations. @param except an operation name to skip */
+export const hasOnlyMicroOperations = (history, names, except) => {
+    const { process, value, f } = history.columns;
+    if (!value.transactions.fs.every((name) => names.includes(name)))
+        return false;
+    for (let position = 0; position < history.length; position++) {
+        if (process[position] === NEMESIS || value.kind[position] === TRANSACTION)
+            continue;
+        if (history.fs[f[position]] === except)
+            continue;
+        const steps = value.at(position);
+        if (!Array.isArray(steps))
+            return false;
+        for (const step of steps)
+            if (!Array.isArray(step) || !names.includes(String(step[0])))
+                return false;
+    }
+    return true;
+};

@@ -1,0 +1,124 @@
+/**
+ * Checks inputs on a worker thread, to limit their time and memory. Also creates the report, because the history is
+ * already in memory here.
+ */
+import { makeUnjudgedVerdict } from '../../results/unjudged.ts';
+import { classifyError } from '../base/classify-error.ts';
+import { messageOf } from '../base/errors.ts';
+import { findWeakerModel, noteAssumptions } from './assumptions.ts';
+import { compareWithStored } from './check-again.ts';
+import { OptionError } from './choose.ts';
+import { explainViolation } from './explanation.ts';
+import { describeInference } from './infer-model.ts';
+import { findRun, findStoredVerdict, loadHistory, } from './input.ts';
+import { startLimits } from './limits.ts';
+import { describeDefaults } from './no-real-time.ts';
+import { findLogNotes } from './node-logs.ts';
+import { judgeHistory, withNotes, withReasons } from './record.ts';
+import { selectCheckers, selectModel, withModel } from './select.ts';
+const judgeTask = async (task) => {
+    const { input, reportMode } = task;
+    const say = (step) => task.steps.postMessage(step);
+    say({ kind: 'begun' });
+    const { history, notes } = await loadHistory(input);
+    if (input.isGrowing)
+        return judgeGrowing(task, history, say);
+    const { verdict, replaces } = input.verdict
+        ? { verdict: input.verdict, replaces: true }
+        : await runCheckers(task, history, notes, say);
+    if (reportMode === 'verdict')
+        return { verdict };
+    const { reportVerdict } = await import('./report.ts');
+    return reportVerdict(input, verdict, history, {
+        reportMode,
+        isStored: replaces && !input.isReadOnly,
+    });
+};
+const judgeGrowing = async ({ input, limits, reportMode }, history, say) => {
+    const { judgePrefix } = await import('./growing/prefix.ts');
+    const judged = await judgePrefix(input, history, () => {
+        say({ kind: 'loaded' });
+        return startLimits(limits);
+    });
+    say({ kind: 'verdict', verdict: judged.verdict });
+    if (reportMode === 'verdict' || judged.verdict.valid !== false)
+        return judged;
+    const { reportVerdict } = await import('./report.ts');
+    return reportVerdict(input, judged.verdict, history, { reportMode, isStored: false });
+};
+const runCheckers = async (task, history, readNotes, say) => {
+    const input = await withModel(task.input, history);
+    const checkers = await addRunCheckers(input, await selectCheckers(input));
+    const stored = await findStoredVerdict(input);
+    say({ kind: 'loaded' });
+    const limits = startLimits(task.limits);
+    const notes = [
+        ...readNotes,
+        ...(history.hasRealTime ? noteOnGuess(task.input, input) : [describeDefaults(input.choice)]),
+        ...(await findLogNotes(input, limits)),
+    ];
+    const keep = (soFar) => {
+        if (findWeakerModel(task.input.choice, input.choice) === undefined)
+            say({ kind: 'violation', verdict: withReasons(withNotes(soFar, notes), input.reasons ?? []) });
+    };
+    const fresh = withNotes(judgeHistory(input.path, history, checkers, limits, keep), notes);
+    const { verdict: plain, replaces } = stored
+        ? compareWithStored(fresh, stored)
+        : { verdict: withReasons(fresh, input.reasons ?? []), replaces: true };
+    const doubted = await noteAssumptions(task.input.choice, input, history, plain, limits);
+    const verdict = task.input.show === undefined
+        ? doubted
+        : await withWitness(task.input, history, doubted, limits);
+    say({ kind: 'verdict', verdict });
+    const explained = await withExplanation(task, verdict, checkers, history);
+    if (explained !== verdict)
+        say({ kind: 'verdict', verdict: explained });
+    return { verdict: explained, replaces };
+};
+/** Adds the checks that apply to a run under any model: no node crashed, and the run reached its end. */
+const addRunCheckers = async ({ path, choice }, chosen) => {
+    const found = choice === undefined ? undefined : await findRun(path);
+    if (found === undefined)
+        return chosen;
+    return (await import('./plan-workload.ts')).withRunCheckers(found.run, chosen);
+};
+/** A note on the inferred model, if any. */
+const noteOnGuess = ({ choice: asked }, { choice }) => choice?.model === undefined || choice.model === asked?.model
+    ? []
+    : [describeInference(choice.model)];
+const withWitness = async (input, history, verdict, limits) => {
+    const { findWitness } = await import('../../checkers/strong-consistency/linearizable/witness.ts');
+    const model = await selectModel(input, history);
+    return { ...verdict, witness: findWitness(history, model, limits) };
+};
+/** Time limit for explanations in reports; ms. */
+const EXPLANATION_MS = 10000;
+const withExplanation = async ({ input, limits }, verdict, checkers, history) => {
+    if (input.choice !== undefined || verdict.valid !== false)
+        return verdict;
+    const timeoutMs = Math.min(EXPLANATION_MS, limits.timeoutMs);
+    try {
+        return await explainViolation(verdict, checkers, history, startLimits({ ...limits, timeoutMs }));
+    }
+    catch (error) {
+        // A bug in the explanation must not discard the verdict.
+        const note = `the violation could not be explained further: ${messageOf(error)}`;
+        return withNotes(verdict, [note]);
+    }
+};
+/** Runs one task. @throws on a bug */
+export default async (task) => {
+    try {
+        return await judgeTask(task);
+    }
+    catch (error) {
+        if (error instanceof OptionError)
+            return { wrongOption: error.message };
+        // Errors of the file system, such as a missing file, mean that the input cannot be read.
+        const found = classifyError(error, 'syscall' in Object(error) ? 'usage' : 'bug');
+        if (found.code === 'bug')
+            throw error;
+        const reason = found.code === 'usage' ? { ...found, code: 'malformed-input' } : found;
+        return { verdict: makeUnjudgedVerdict(task.input.path, reason) };
+    }
+};

@@ -1,0 +1,31 @@
+/**
+ * The abilities that faults require from a cluster. They are checked before the tested system starts, because machines,
+ * kernels and container engines differ: a fault that cannot be installed is refused in one line instead of failing in the
+ * middle of a run.
+ */
+/** Ability → its meaning, for `schism doctor` and the documentation. */
+export const abilities = {
+    partition: 'nftables rules in the nodes’ network namespaces',
+    hold: 'packets held in a kernel queue and released together',
+    loss: 'random loss of packets',
+    delay: 'packets delayed, with jitter',
+    duplicate: 'packets sent twice',
+    reorder: 'packets delivered out of order',
+    corrupt: 'packets with a wrong byte',
+    rate: 'a bandwidth limit on a link',
+    reset: 'connections closed by a TCP reset',
+    processes: 'nodes killed and restarted',
+    signals: 'signals sent to single processes of a node',
+    freezer: 'nodes frozen by the cgroup freezer, or by SIGSTOP where containers have none',
+    clock: 'the wall clock of single processes shifted in their vDSO',
+    files: 'files in a node’s data folder read and modified from outside',
+    volume: 'a separate file system for each data folder, whose unsynced writes can be dropped',
+    'disk-rate': 'a limit on a node’s disk throughput',
+    breakpoint: 'a node crashed, or a thread held, at a chosen system call',
+    cpu: 'a limit on a node’s CPU time',
+    memory: 'a limit on a node’s memory',
+    fds: 'a limit on a process’ open files',
+    membership: 'nodes added to and removed from the tested system',
+    versions: 'nodes that get another version of the tested system and keep their data',
+    spare: 'a spare node that can be added to the cluster',
+};

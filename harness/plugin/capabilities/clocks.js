@@ -1,0 +1,2 @@
+/** Clock faults: skews the clocks of nodes and reads them back. */
+export {};

@@ -1,0 +1,2 @@
+/** Disk faults: breaks the data folders of nodes. */
+export {};

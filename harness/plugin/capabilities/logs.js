@@ -1,0 +1,2 @@
+/** The live output of nodes. */
+export {};

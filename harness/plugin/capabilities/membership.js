@@ -1,0 +1,2 @@
+/** Membership changes: adds nodes to the tested system and removes them. */
+export {};

@@ -1,0 +1,2 @@
+/** Network partitions. */
+export {};

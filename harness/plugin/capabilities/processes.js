@@ -1,0 +1,2 @@
+/** Process faults: kills, stops, freezes and restarts nodes, with or without their data. */
+export {};

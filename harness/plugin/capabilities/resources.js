@@ -1,0 +1,2 @@
+/** Resource faults: limits CPU, memory and open files of nodes. */
+export {};

@@ -1,0 +1,2 @@
+/** Nodes of a cluster, before and during a run. */
+export {};

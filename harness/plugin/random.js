@@ -1,0 +1,2 @@
+/** Random numbers derived from the seed of a run. */
+export {};

@@ -1,0 +1,2 @@
+/** Named fault schedules. */
+export {};

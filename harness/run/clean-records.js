@@ -1,0 +1,70 @@
+/** Keeps secrets and terminal escapes out of the history and the logs of a run, on every backend. */
+import { constants, open, readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { cleanBytes, cleanText, mapStrings } from '../base/foreign-text.ts';
+import { maskSecrets } from '../base/secrets.ts';
+/**
+ * Masks secrets and strips terminal escapes in an event. The values of client operations keep their control characters,
+ * because stripping them could turn a wrong answer into the right one.
+ */
+const cleanEvent = (event) => {
+    const value = mapStrings(event.value, event.process === 'nemesis' ? cleanText : maskSecrets);
+    const cleaned = value === event.value ? event : { ...event, value };
+    return event.error === undefined ? cleaned : { ...cleaned, error: cleanText(event.error) };
+};
+/** Wraps an event log so that events are cleaned before they are stored. Checkers and reports then never see secrets. */
+export const withCleanEvents = (log) => ({
+    append: (event) => log.append(cleanEvent(event)),
+    flush: () => log.flush(),
+    close: () => log.close(),
+});
+const CHUNK_BYTES = 2 ** 20;
+/** The end of a chunk is cleaned again with the next one, because a secret may lie across both. */
+const OVERLAP_BYTES = 2 ** 16;
+/** Cleans the logs in a folder. A log that cannot be cleaned is removed. @throws the first such error */
+export const cleanLogs = async (folder) => {
+    const failures = [];
+    for (const entry of await readdir(folder, { withFileTypes: true })) {
+        if (!entry.isFile())
+            continue;
+        const path = join(folder, entry.name);
+        try {
+            const file = await open(path, constants.O_RDWR | constants.O_NOFOLLOW);
+            await cleanInPlace(file).finally(() => file.close());
+        }
+        catch (error) {
+            failures.push(error);
+            await rm(path, { force: true });
+        }
+    }
+    if (failures.length > 0)
+        throw failures[0];
+};
+/**
+ * Cleans a log file in place, without extra disk space. Cleaning only shortens the text, so the write position never passes
+ * the read position.
+ */
+const cleanInPlace = async (file) => {
+    const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+    let read = 0;
+    let written = 0;
+    let held = '';
+    for (let isEnd = false; !isEnd;) {
+        const { bytesRead } = await file.read(chunk, 0, CHUNK_BYTES, read);
+        read += bytesRead;
+        isEnd = bytesRead === 0;
+        const text = cleanBytes(held + chunk.toString('latin1', 0, bytesRead));
+        const done = isEnd ? text : text.slice(0, -OVERLAP_BYTES);
+        held = text.slice(done.length);
+        // Write only if something has changed. Every change shortens the text, so comparing lengths is enough.
+        if (written + text.length < read)
+            await writeAll(file, Buffer.from(done, 'latin1'), written);
+        written += done.length;
+    }
+    if (written < read)
+        await file.truncate(written);
+};
+const writeAll = async (file, bytes, position) => {
+    for (let done = 0; done < bytes.length;)
+        done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten;
+};

@@ -1,0 +1,81 @@
+/** Drives the clients during the main phase. */
+import { once } from 'node:events';
+import { placeClient } from '../../results/run-parameters.ts';
+import { seconds, sleep } from '../base/clock.ts';
+import { random } from '../base/random.ts';
+import { script, stagger, stream } from './generators/index.ts';
+/**
+ * Makes the calls of the schedule if it lists any, otherwise those of the workload at the requested rate.
+ * @returns the rest of the workload's calls; undefined if it made none
+ */
+export const runClients = async (context) => {
+    const { calls } = context.run.schedule;
+    if (calls === undefined)
+        return runWorkload(context);
+    await runScript(context, calls);
+    return undefined;
+};
+/** Records malformed answers and the statements of operations as observations. */
+export const recordClientReports = (recorder) => ({
+    onMalformed: ({ index: operation, f, node = '' }, message) => recorder.recordObservation({ kind: 'malformed-answer', operation, f, node, message }),
+    onSent: ({ index: operation }, statements) => recorder.recordObservation({ kind: 'sent', operation, statements }),
+});
+const runWorkload = async (context) => {
+    const { run, plan, clock, interpreter, injector, signal } = context;
+    if (run.rate === 0) {
+        await sleep(clock, seconds(run.timeLimitS), signal);
+        return plan.generator;
+    }
+    const until = clock.now() + seconds(run.timeLimitS);
+    const chance = stream(random(run.seed).fork('rate').seed);
+    const paced = stagger(seconds(1 / run.rate), chance, plan.generator);
+    const hasIdleClients = run.schedule.episodes.some(({ idleClients }) => idleClients !== undefined);
+    const serving = run.members.filter(({ serves }) => serves);
+    const idleUntil = (thread) => {
+        const node = serving[placeClient(thread, run.placement, serving.length)];
+        // The final phase goes on with this generator, and needs all clients.
+        return signal.aborted ? 0 : (injector.idleUntil.get(node.name) ?? 0);
+    };
+    const generator = hasIdleClients ? withIdleThreads(paced, idleUntil) : paced;
+    const rest = await interpreter.run(generator, signal, { until });
+    // Keep the clients running for late fault episodes, unless the workload ran out of calls before the time limit.
+    const late = clock.now() >= until ? injector.findLateEpisodes(signal) : undefined;
+    return late === undefined ? rest : interpreter.run(rest, late);
+};
+/** Hides each thread from the generator until the time `idleUntil(thread)`, ns. */
+const withIdleThreads = (inner, idleUntil) => ({
+    step(context) {
+        const free = context.free.filter((thread) => idleUntil(thread) <= context.time);
+        const step = inner.step({ ...context, free });
+        if (step.kind === 'done')
+            return step;
+        const until = Math.min(...context.free.map(idleUntil).filter((time) => time > context.time));
+        const next = withIdleThreads(step.next, idleUntil);
+        if (step.kind === 'pending')
+            return { ...step, until: Math.min(until, step.until ?? until), next };
+        return step.at <= until ? { ...step, next } : { kind: 'pending', until, next: this };
+    },
+    update: (context, event) => withIdleThreads(inner.update(context, event), idleUntil),
+});
+const runScript = async (context, calls) => {
+    const { run, clock, interpreter, injector, signal } = context;
+    const begun = clock.now();
+    // Times are rounded to whole nanoseconds, so that a replayed call starts at exactly its recorded time.
+    const steps = calls.map(({ at, thread, ...call }) => ({
+        at: Math.round(seconds(at)),
+        thread,
+        call,
+    }));
+    await interpreter.run(script(steps), signal, { until: begun + seconds(run.timeLimitS) });
+    const faultsEnd = begun + seconds(findEndOfPlannedFaults(run));
+    if (clock.now() < faultsEnd)
+        await sleep(clock, Math.ceil(faultsEnd - clock.now()), signal);
+    const late = injector.findLateEpisodes(signal);
+    if (late?.aborted === false)
+        await once(late, 'abort');
+};
+/** When the last timed fault ends, s. A script may have faults after its last call, such as a crash that loses that write. */
+const findEndOfPlannedFaults = ({ schedule: { episodes }, timeLimitS }) => {
+    const ends = episodes.map(({ at, until, for: length }) => at === undefined || until ? 0 : at + length);
+    return Math.min(timeLimitS, Math.max(0, ...ends));
+};

@@ -1,0 +1,169 @@
+import { MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts';
+import { findLoggedError } from '../../checkers/shared/log-patterns.ts';
+import { milliseconds, sleep } from '../base/clock.ts';
+import { NotReady } from '../base/errors.ts';
+import { addLoadOfNodes, measureHostLoad } from './host-load.ts';
+import { probe } from './probe.ts';
+/** How many times the run restarts nodes that have exited, as a supervisor would. */
+const RESTARTS = 2;
+/** The pause before final reads that got no answer are repeated, ms. */
+const REPEAT_MS = 1000;
+/** How long a system that never answered is probed, ms. */
+const SHORT_PROBE_MS = 1000;
+/** If the system promises progress, it gets three times as long as promised. A longer wait would not change the verdict. */
+export const chooseRecoveryTimeoutMs = (run, readyMs) => run.recoveryTimeoutMs ?? (run.progress ? 3 * run.progress.withinMs : readyMs);
+export class RunEnding {
+    context;
+    /** When the system was ready after the last heal; ns. */
+    readyAt = 0;
+    stalled = new AbortController().signal;
+    constructor(context) {
+        this.context = context;
+    }
+    /**
+     * Heals all faults, waits for recovery and does the final reads.
+     * @param keys the keys that clients used. Omit it for a failed run, to skip the final reads and the `end` marker.
+     */
+    async run(keys) {
+        const { cluster, recorder, environment, signal } = this.context;
+        recorder.recordObservation({ kind: 'phase', phase: 'recovery' });
+        // Only a real clock can restart. On virtual time, the host's load has no effect and must stay out of the history.
+        const stopMeasuring = environment.restart && measureHostLoad(environment.clock);
+        let serves = false;
+        try {
+            const isReady = await this.recover();
+            if (isReady && keys !== undefined)
+                await this.readFinalState(keys);
+            if (cluster.countMessages !== undefined)
+                recorder.recordObservation(cluster.countMessages());
+            serves = isReady ? await this.probeService() : await this.probeEachNode();
+            if (!serves && !signal.aborted)
+                await this.recordLoggedErrors();
+            if (isReady && keys !== undefined && !signal.aborted)
+                recorder.recordObservation({ kind: 'phase', phase: 'end' });
+        }
+        finally {
+            const load = stopMeasuring?.();
+            if (load !== undefined && !serves)
+                recorder.recordObservation(signal.aborted ? load : await addLoadOfNodes(load, cluster));
+        }
+    }
+    /** Heals all faults and waits for the system to recover. @returns whether it became ready */
+    async recover() {
+        const { recorder, environment, signal } = this.context;
+        const begun = environment.clock.now();
+        // Heal again, because a node may have crashed after the first heal, when it came across damaged data.
+        await this.context.heal();
+        const reason = await this.awaitReady();
+        if (signal.aborted)
+            return false;
+        this.readyAt = environment.clock.now();
+        const afterMs = Math.round((this.readyAt - begun) / 1e6);
+        recorder.recordObservation(reason === undefined
+            ? { kind: 'recovered', afterMs }
+            : { kind: 'unrecovered', afterMs, reason });
+        return reason === undefined;
+    }
+    /** Waits for the system, and restarts nodes that have exited. @returns why it is not ready, if it is not */
+    async awaitReady() {
+        const { cluster, timeoutMs, signal, countExits } = this.context;
+        let handled = 0;
+        let exits = await countExits();
+        for (let restarts = 0;;) {
+            if (exits > handled) {
+                handled = exits;
+                restarts++;
+                // If a node exits immediately, that is recorded like any other exit.
+                await cluster.processes.start(cluster.nodes.map(({ name }) => name)).catch(() => { });
+            }
+            try {
+                await cluster.awaitReady(timeoutMs, signal);
+                return undefined;
+            }
+            catch (error) {
+                if (signal.aborted)
+                    return undefined;
+                if (!(error instanceof NotReady))
+                    throw error;
+                exits = await countExits();
+                if (exits === handled || restarts === RESTARTS)
+                    return error.reason;
+            }
+        }
+    }
+    /** Whether to wait the full recovery timeout. A system that never answered gets no verdict anyway, so it is not waited for. */
+    get shouldWaitForRecovery() {
+        const { calls, episodes } = this.context.run.schedule;
+        // A scripted run with faults is an exception: it has few calls, and the faults may have made all of them fail.
+        return this.context.answers.answers > 0 || (calls !== undefined && episodes.length > 0);
+    }
+    /** Reads the final state of every node, and retries until the system answers or the recovery timeout expires. */
+    async readFinalState(keys) {
+        const { recorder, plan, stall, answers, timeoutMs, environment } = this.context;
+        const { clock } = environment;
+        recorder.recordObservation({ kind: 'phase', phase: 'final' });
+        const final = typeof plan.final === 'function' ? plan.final(keys) : plan.final;
+        if (final === undefined)
+            return;
+        const interpreter = this.context.reachEachNode();
+        this.stalled = stall.watch();
+        const signal = AbortSignal.any([this.context.signal, this.stalled]);
+        const before = { calls: answers.calls, answers: answers.answers };
+        while (!signal.aborted) {
+            await interpreter.run(final, signal);
+            if (answers.calls === before.calls || answers.answers > before.answers)
+                return;
+            if (!this.shouldWaitForRecovery || clock.now() >= this.readyAt + milliseconds(timeoutMs))
+                return;
+            await sleep(clock, milliseconds(REPEAT_MS), signal);
+        }
+    }
+    /** Sends more calls to find out whether the system still serves requests. @returns whether it does */
+    async probeService() {
+        const { run, answers, timeoutMs, environment } = this.context;
+        // The history already shows that the system makes no progress.
+        if (this.stalled.aborted)
+            return false;
+        const isScripted = run.schedule.calls !== undefined;
+        const needsWrite = isScripted ? answers.hasTriedWrite : answers.hasWritten;
+        const deadline = this.shouldWaitForRecovery
+            ? this.silentSince + milliseconds(timeoutMs)
+            : environment.clock.now() + milliseconds(SHORT_PROBE_MS);
+        return this.probe(needsWrite ? 'write' : 'answer', deadline);
+    }
+    /** Records which nodes do not answer, after the system has failed its readiness check. Always returns false. */
+    async probeEachNode() {
+        const { run, environment } = this.context;
+        // If the system promises progress, failing its own readiness check is evidence enough.
+        if (run.progress !== undefined)
+            return false;
+        const enoughMs = MIN_FAILED_ATTEMPTS * run.operationTimeoutMs + SHORT_PROBE_MS;
+        await this.probe('each-node', environment.clock.now() + milliseconds(enoughMs));
+        return false;
+    }
+    get silentSince() {
+        return Math.max(this.readyAt, this.context.answers.lastAnswerAt);
+    }
+    /** Runs a probe and records its result. @returns whether the probe reached its goal */
+    async probe(goal, deadline) {
+        const { interpreter, generators, safe, signal, recorder, timeoutMs, environment } = this.context;
+        const suspects = goal === 'each-node' ? undefined : this.context.suspects;
+        const result = await probe({ interpreter, generators, safe, suspects, signal, goal, deadline });
+        if (signal.aborted)
+            return false;
+        const silentMs = Math.ceil((environment.clock.now() - this.silentSince) / 1e6);
+        recorder.recordObservation({ kind: 'probe', ...result, silentMs, timeoutMs });
+        return result.error === undefined;
+    }
+    /** Records uncaught errors from the nodes' logs, because a thread can die while its process keeps running. */
+    async recordLoggedErrors() {
+        const { cluster, recorder } = this.context;
+        const found = await Promise.all(cluster.nodes.map(async ({ name }) => {
+            const error = findLoggedError((await cluster.readOutput?.(name)) ?? [], false);
+            return error === undefined ? [] : [{ node: name, ...error }];
+        }));
+        const fatalFirst = found.flat().toSorted((a, b) => Number(b.isFatal) - Number(a.isFatal));
+        for (const { node, logLine } of fatalFirst)
+            recorder.recordObservation({ kind: 'logged-error', node, logLine });
+    }
+}

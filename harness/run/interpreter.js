@@ -1,0 +1,332 @@
+/**
+ * Runs a generator against clients, with Jepsen's semantics. Each thread runs one logical process at a time: invoke,
+ * wait, complete. Completions are recorded before new invocations are requested, because a delayed completion would
+ * make sequential operations look concurrent. An `info` result retires the process: its thread continues with a new
+ * process number (the old one plus the number of threads) and a new client. `outcomes.ts` decides between ok, fail and
+ * info.
+ */
+import { milliseconds, sleep } from '../base/clock.ts';
+import { BrokenClient, DefiniteError, messageOf } from '../base/errors.ts';
+import { indeterminateOutcome, outcomeOfAnswer, outcomeOfError } from './outcomes.ts';
+import { createEvent } from './thread.ts';
+/** Delay after a failed connection attempt, so that a dead node does not use up the request rate. */
+const OPEN_BACKOFF_NS = milliseconds(100);
+/** The longest time that generators and completions run before timers and I/O get a turn. */
+const BURST_NS = milliseconds(1);
+export class Interpreter {
+    options;
+    threads;
+    threadNumbers;
+    free;
+    threadOf;
+    /** Threads whose call has completed but is not recorded yet, in order of completion. */
+    completedThreads = [];
+    /** Resumes the main loop; undefined while it runs. */
+    resume;
+    /** When the main loop must resume if nothing completes earlier; ns. */
+    wakeAt = Number.POSITIVE_INFINITY;
+    /** The timer for `wakeAt`, or for an earlier time. */
+    alarm;
+    /** Whether the main loop is already scheduled to resume for completions. */
+    isWaking = false;
+    /** The error of a broken client, which ends the run. */
+    broken;
+    /** Where the events of the current generator go. */
+    record;
+    /** The workload's safe operations, and those of the system's clients. */
+    rules;
+    constructor(options) {
+        this.options = options;
+        const { threads, nodeOf, firstProcess = 0 } = options;
+        this.threadNumbers = Array.from({ length: threads }, (_, thread) => thread);
+        this.record = options.record;
+        this.rules = { safe: new Set(options.safe), checkShape: options.checkShape };
+        this.free = [...this.threadNumbers];
+        this.threadOf = (process) => process % threads;
+        this.threads = this.threadNumbers.map((number) => ({
+            number,
+            node: nodeOf(number),
+            process: firstProcess + number,
+            session: new Map(),
+            connection: undefined,
+            abort: new AbortController(),
+            call: undefined,
+            completion: undefined,
+            invocation: undefined,
+            malformed: undefined,
+            sent: undefined,
+            callCount: 0,
+            deadline: 0,
+            cancelTimeout: undefined,
+        }));
+    }
+    /**
+     * Runs a generator until it is done and its last operation has completed, or until `signal` aborts and all pending
+     * operations have completed or timed out. May be called again with another generator.
+     * @returns the rest of the generator
+     * @throws BrokenClient once a client throws it, after recording all completions
+     */
+    async run(generator, signal, { until = Number.POSITIVE_INFINITY, record = this.options.record } = {}) {
+        this.record = record;
+        signal.addEventListener('abort', this.wake);
+        try {
+            return await this.runLoop(generator, signal, until);
+        }
+        finally {
+            signal.removeEventListener('abort', this.wake);
+            this.alarm?.cancel();
+            this.alarm = undefined;
+        }
+    }
+    async runLoop(generator, signal, until) {
+        const { clock } = this.options;
+        let current = generator;
+        let burst = clock.now();
+        for (;;) {
+            current = this.recordCompletions(current);
+            if (this.broken !== undefined)
+                throw this.broken;
+            const idle = this.free.length === this.threadNumbers.length;
+            const context = this.context();
+            const { time } = context;
+            const step = signal.aborted || time >= until ? { kind: 'done' } : current.step(context);
+            if (step.kind === 'done') {
+                if (idle)
+                    return current;
+                await this.wait(Number.POSITIVE_INFINITY);
+            }
+            else if (step.kind === 'call' && step.at <= time) {
+                const event = this.invoke(step.call, this.threads[step.thread], time);
+                current = step.next.update(context, event);
+                if (time - burst < BURST_NS)
+                    continue;
+                await new Promise((resolve) => clock.soon(resolve));
+                burst = clock.now();
+            }
+            else if (step.kind === 'call') {
+                await this.wait(Math.min(step.at, until));
+            }
+            else {
+                current = step.next;
+                await this.wait(Math.min(step.until ?? until, until));
+            }
+        }
+    }
+    /** A process number that this interpreter has not used. */
+    get freshProcess() {
+        return Math.max(...this.threads.map(({ process }) => process)) + 1;
+    }
+    /** The names of the nodes that have clients. */
+    get nodes() {
+        return [...new Set(this.threads.map(({ node }) => node))];
+    }
+    async close() {
+        for (const thread of this.threads)
+            thread.cancelTimeout?.();
+        await Promise.all(this.threads.map((thread) => this.closeClient(thread)));
+    }
+    context() {
+        const { free, threadNumbers, threadOf } = this;
+        return { time: this.options.clock.now(), free, threads: threadNumbers, threadOf };
+    }
+    /** Sleeps until a completion arrives or the time (ns) is reached. */
+    wait(until) {
+        this.wakeAt = until;
+        this.setAlarm();
+        return new Promise((resolve) => {
+            this.resume = resolve;
+        });
+    }
+    wake = () => {
+        const { resume } = this;
+        this.resume = undefined;
+        this.wakeAt = Number.POSITIVE_INFINITY;
+        resume?.();
+    };
+    /** Sets the timer unless an earlier one is set. Most waits end before their timer, so reusing it is cheaper. */
+    setAlarm() {
+        const { wakeAt, alarm } = this;
+        if (wakeAt === Number.POSITIVE_INFINITY || (alarm !== undefined && alarm.at <= wakeAt))
+            return;
+        alarm?.cancel();
+        const { clock } = this.options;
+        const cancel = clock.after(wakeAt - clock.now(), () => {
+            this.alarm = undefined;
+            if (this.wakeAt <= wakeAt)
+                this.wake();
+            else
+                this.setAlarm();
+        });
+        this.alarm = { at: wakeAt, cancel };
+    }
+    invoke(call, thread, time) {
+        const { free } = this;
+        // Remove the thread from the free list. It is usually first in the list, because it has been idle longest.
+        if (free[0] === thread.number)
+            free.shift();
+        else
+            free.splice(free.indexOf(thread.number), 1);
+        thread.call = call;
+        thread.callCount++;
+        thread.deadline = time + milliseconds(this.options.timeoutMs);
+        if (thread.cancelTimeout === undefined)
+            this.startTimeout(thread);
+        const event = this.record(createEvent(thread, call, 'invoke', call.value, time));
+        thread.invocation = event;
+        if (thread.connection !== undefined)
+            this.perform(thread, thread.connection, call);
+        else
+            void this.openAndPerform(thread, thread.callCount, call);
+        return event;
+    }
+    /** Sends a call to the client. The connection's callbacks complete it, unless the timeout comes first. */
+    perform(thread, connection, call) {
+        const { client, onAnswer, onError } = connection;
+        try {
+            client.invoke(call, thread.abort.signal).then(onAnswer, onError);
+        }
+        catch (error) {
+            onError(error);
+        }
+    }
+    async openAndPerform(thread, turn, call) {
+        try {
+            const client = await this.open(thread, turn);
+            thread.connection = this.connect(thread, client);
+            this.perform(thread, thread.connection, call);
+        }
+        catch (error) {
+            if (thread.callCount === turn)
+                this.completeCall(thread, outcomeOfError(this.rules, call, error));
+        }
+    }
+    /** Ends the run if the error says that the client is broken, even if the operation has already timed out. */
+    endRunIfBroken(error) {
+        if (!(error instanceof BrokenClient))
+            return;
+        this.broken ??= error;
+        this.wake();
+    }
+    /**
+     * Creates the callbacks for a thread's new client. They ignore answers that arrive after the client was replaced, because
+     * those operations have timed out.
+     */
+    connect(thread, client) {
+        for (const f of client.safe ?? [])
+            this.rules.safe.add(f);
+        const connection = {
+            client,
+            onAnswer: (value) => {
+                if (thread.connection === connection && thread.call !== undefined)
+                    this.completeCall(thread, outcomeOfAnswer(this.rules, thread.call, 'ok', value));
+            },
+            onError: (error) => {
+                this.endRunIfBroken(error);
+                if (thread.connection === connection && thread.call !== undefined)
+                    this.completeCall(thread, outcomeOfError(this.rules, thread.call, error));
+            },
+        };
+        return connection;
+    }
+    completeCall(thread, { type, value, error, malformed }) {
+        const { call } = thread;
+        if (call === undefined)
+            return;
+        thread.call = undefined;
+        const { clock } = this.options;
+        const seen = value === undefined ? call.value : value;
+        const event = createEvent(thread, call, type, seen, clock.now());
+        const servedBy = thread.connection?.client.servedBy?.();
+        // Assign the field, because a copy would cost more than the rest of recording.
+        if (typeof servedBy === 'string')
+            Object.assign(event, { servedBy });
+        thread.completion = error === undefined ? event : { ...event, error };
+        thread.malformed = malformed;
+        thread.sent = thread.connection?.client.sent?.().slice();
+        this.completedThreads.push(thread);
+        if (this.isWaking)
+            return;
+        const open = this.threadNumbers.length - this.free.length - this.completedThreads.length;
+        // Wake the main loop at once. No other operation is pending, so there are no completions to batch.
+        if (open === 0) {
+            this.wake();
+            return;
+        }
+        // Handle completions that arrive together in one batch: no completion waits behind an invocation, and the next
+        // requests leave in one burst, which saves a server from sleeping between them.
+        this.isWaking = true;
+        clock.soon(this.wakeAfterBatch);
+    }
+    wakeAfterBatch = () => {
+        this.isWaking = false;
+        this.wake();
+    };
+    /**
+     * Starts the timeout timer of a thread. Calls share this timer: when it fires, it checks the deadline of the thread's
+     * current call.
+     */
+    startTimeout(thread) {
+        const { clock, timeoutMs } = this.options;
+        thread.cancelTimeout = clock.after(thread.deadline - clock.now(), () => {
+            thread.cancelTimeout = undefined;
+            if (thread.call === undefined)
+                return;
+            if (clock.now() < thread.deadline) {
+                this.startTimeout(thread);
+                return;
+            }
+            const { abort, call } = thread;
+            this.completeCall(thread, indeterminateOutcome(this.rules, call, `timed out after ${timeoutMs} ms`));
+            abort.abort();
+        });
+    }
+    async open(thread, turn) {
+        let client;
+        try {
+            client = await this.options.open(thread.number, thread.session);
+        }
+        catch (error) {
+            this.endRunIfBroken(error);
+            await sleep(this.options.clock, OPEN_BACKOFF_NS);
+            throw new DefiniteError(`client did not open: ${messageOf(error)}`);
+        }
+        if (thread.callCount === turn && thread.call !== undefined)
+            return client;
+        // The operation has timed out meanwhile. Nothing was sent, and the next operation opens its own client.
+        await client.close().catch(() => { });
+        throw new DefiniteError('client did not open before the operation timed out');
+    }
+    /** Records completions, frees their threads and updates the generator. */
+    recordCompletions(generator) {
+        const { completedThreads } = this;
+        if (completedThreads.length === 0)
+            return generator;
+        this.completedThreads = [];
+        let current = generator;
+        for (const thread of completedThreads) {
+            const event = this.record(thread.completion);
+            thread.completion = undefined;
+            if (thread.malformed !== undefined && this.record === this.options.record)
+                this.options.onMalformed?.(thread.invocation, thread.malformed);
+            if (thread.sent !== undefined && this.record === this.options.record)
+                this.options.onSent?.(thread.invocation, thread.sent);
+            const { type, error } = event;
+            // After an error the client may be broken, and after an indeterminate result its state is unknown.
+            if (type === 'info' || error !== undefined)
+                void this.closeClient(thread);
+            if (type === 'info') {
+                thread.process += this.threads.length;
+                thread.session = new Map();
+            }
+            this.free.push(thread.number);
+            current = current.update(this.context(), event);
+        }
+        return current;
+    }
+    async closeClient(thread) {
+        const { connection } = thread;
+        thread.connection = undefined;
+        thread.abort = new AbortController();
+        await connection?.client.close().catch(() => { });
+    }
+}

@@ -1,0 +1,164 @@
+/**
+ * Turns a request into a run record (`run.json`): validates it, fills in defaults, and adds derived fields. A complete
+ * specification is also a valid request, so planning a recorded run again gives the same run under a new id.
+ */
+import { randomBytes } from 'node:crypto';
+import { cpus, release } from 'node:os';
+import { defined } from '../../results/defined.ts';
+import { parameterValues } from '../../results/parameter-values.ts';
+import { testsProgram } from '../../results/user-system.ts';
+import { formatVersions, parsePerNode, readVersions, UNKNOWN_VERSION, } from '../backends/shared/versions.ts';
+import { requirePlugIn } from '../base/catalog.ts';
+import { wallTime } from '../base/clock.ts';
+import { UsageError } from '../base/errors.ts';
+import { completeOptions, mergeOptions } from '../base/options.ts';
+import { random } from '../base/random.ts';
+import { version } from '../base/version.ts';
+import { chooseOwnCheckers } from '../judge/own-checkers.ts';
+import { checkCalls } from './call-shapes.ts';
+import { findClaim, findDefaultWorkload, requireWorkload } from './choose-workload.ts';
+import { formatTestCommand } from './repeat-command.ts';
+import { checkSchedule, formatFirstIssue } from './schedule/check.ts';
+import { generateSchedule, listRequiredAbilities } from './schedule/generate.ts';
+import { readSchedule } from './schedule/read.ts';
+import { expandTemplate } from './schedule/template.ts';
+import { buildTopology } from './schedule/topology.ts';
+import { hideOptions } from './secret-options.ts';
+/** Time limit for progress in simulations, ms, if the system claims none. A system that takes longer is stuck. */
+export const SIMULATED_PROGRESS_MS = 4000;
+/** The minimum request rate per second. Maelstrom programs are exempt, because its tutorial runs elections without clients. */
+const MIN_RATE = 0.1;
+const host = {
+    schism: version,
+    node: process.version,
+    kernel: release(),
+    platform: `${process.platform}/${process.arch}`,
+    cpus: String(cpus().length),
+};
+/** Plans a run. @throws UsageError for anything unknown or impossible, before anything starts */
+export const planRun = (asked, catalog) => {
+    const parsed = parameterValues.safeParse(asked);
+    if (!parsed.success)
+        throw new UsageError(formatFirstIssue(parsed.error));
+    if (parsed.data.rate < MIN_RATE && !testsProgram(asked))
+        throw new UsageError(`--rate ${parsed.data.rate}: expected at least ${MIN_RATE}`);
+    const system = requirePlugIn('system', catalog.systems, asked.system);
+    const request = hideOptions({ ...asked, ...parsed.data }, catalog);
+    const { userSystem, plugIns, variables = {}, cluster = 'docker', machine } = request;
+    const workloadName = resolveWorkloadName(request.workload ?? findDefaultWorkload(request.system, system, catalog, request), catalog);
+    const workload = requirePlugIn('workload', catalog.workloads, workloadName);
+    requireWorkload({ system: request.system, workload: workloadName }, system, catalog, request);
+    const nodes = chooseSize(request, system);
+    if (workload.needsPlan === true &&
+        request.planFile === undefined &&
+        request.schedule === undefined)
+        throw new UsageError(`workload ${workloadName}: has no calls of its own: name a file with --plan`);
+    // Secrets are hidden after the defaults are filled in, because a default may come from an environment variable.
+    const complete = completeOptions(mergeOptions(system, workload), request.options);
+    const { options } = hideOptions({ ...request, workload: workloadName, options: complete }, catalog);
+    const members = system.members(nodes);
+    const servingHelpers = system.helpers?.filter(({ serves }) => serves) ?? [];
+    const topology = buildTopology(system, nodes, request.systemVersion);
+    const schedule = makeSchedule(request, catalog, topology);
+    // Calls are validated only for built-in workloads. A user's workload may use other values with the same data type.
+    if (request.planFile !== undefined && workload.origin === undefined)
+        checkCalls(request.planFile, schedule.calls ?? [], workload.client);
+    const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))];
+    const { progressMs, hasConsumerGroups: _, ...claim } = findClaim(system, workload, request);
+    const files = defined({ userSystem, workloadFile: workload.file, plugIns });
+    const checkers = chooseOwnCheckers({ ...request, ...files }, workload, catalog);
+    return {
+        version: 1,
+        id: makeRunId(request.system, workloadName, request.seed),
+        startedAt: wallTime().toISOString(),
+        command: formatTestCommand({
+            ...withoutObviousCluster(request, system),
+            workload: workload.file ?? workloadName,
+            nodes,
+        }),
+        system: request.system,
+        ...files,
+        ...(checkers.length > 0 && { checkers }),
+        ...(Object.keys(variables).length > 0 && { variables }),
+        ...parsed.data,
+        assertions: request.assertions ?? 'on',
+        cluster,
+        ...(cluster === 'vm' && machine && { machine }),
+        systemVersion: describeVersions(request, system, members, listRequiredAbilities(schedule, catalog.faults)),
+        options,
+        workload: workloadName,
+        faults,
+        schedule,
+        nodes,
+        members: [...members, ...servingHelpers].map((member) => ({ ...member })),
+        claim,
+        ...(cluster === 'sim' ? { progress: { withinMs: progressMs ?? SIMULATED_PROGRESS_MS } } : {}),
+        environment: host,
+    };
+};
+/**
+ * Returns the requested or default number of nodes. `place` prefixes the error message.
+ * @throws UsageError if the system does not allow that size
+ */
+export const chooseSize = (request, { sizes }, place = '--nodes') => {
+    const nodes = request.nodes ?? sizes.default;
+    if (sizes.allowed.includes(nodes))
+        return nodes;
+    throw new UsageError(`${place} ${nodes}: ${request.system} runs with ${formatSizes(sizes.allowed)} nodes`);
+};
+const formatSizes = (sizes) => sizes.length > 9 && sizes.at(-1) === sizes.length ? `1 to ${sizes.length}` : sizes.join(', ');
+/** Drops `cluster` from a request if the system would use that cluster anyway, so that the printed command omits `--cluster`. */
+const withoutObviousCluster = (request, { program }) => {
+    const { cluster, ...rest } = request;
+    const usual = testsProgram(request) ? 'lockstep' : 'docker';
+    return program === undefined && (cluster === usual || cluster === 'hosts') ? rest : request;
+};
+/** The name of a workload that is given by its name or by its file. */
+export const resolveWorkloadName = (given, { workloads }) => [...workloads].find(([, { file }]) => file === given)?.[0] ?? given;
+/** The versions with which the nodes start. @throws UsageError if a fault would replace the user's image */
+const describeVersions = ({ image, systemVersion }, system, members, needs) => {
+    const versionOf = readVersions(system, members, systemVersion);
+    if (image === undefined)
+        return formatVersions(members, versionOf);
+    const changing = Object.keys(needs).find((fault) => needs[fault].includes('versions'));
+    if (changing !== undefined)
+        throw new UsageError(`fault ${changing} would replace --image ${image}: use --version instead`);
+    const imageOf = parsePerNode(image, members);
+    return formatVersions(members, (name) => (imageOf(name) ? UNKNOWN_VERSION : versionOf(name)));
+};
+const makeSchedule = (request, catalog, topology) => {
+    const { planFile, template, quietTimeS = 0 } = request;
+    if (request.schedule !== undefined) {
+        const context = { faults: catalog.faults, topology, timeLimitS: request.timeLimitS };
+        return checkSchedule('the schedule', request.schedule, context);
+    }
+    const timeLimitS = request.timeLimitS - quietTimeS;
+    if (timeLimitS <= 0)
+        throw new UsageError(`quiet time ${quietTimeS} s: must be less than the time limit`);
+    const context = { faults: catalog.faults, topology, timeLimitS };
+    if (planFile !== undefined)
+        return readSchedule(planFile, request.system, context);
+    const chance = random(request.seed).fork('nemesis');
+    if (template !== undefined)
+        return expandTemplate({
+            ...context,
+            asked: template,
+            templates: catalog.templates,
+            random: chance,
+        });
+    const faults = new Map(request.faults.map((name) => [name, requirePlugIn('fault', catalog.faults, name)]));
+    return generateSchedule({
+        faults,
+        topology,
+        timeLimitS,
+        intervalS: request.faultIntervalS,
+        random: chance,
+    });
+};
+/** Creates a readable run id that is unique on this machine and sorts by time. */
+const makeRunId = (system, workload, seed) => {
+    const time = wallTime()
+        .toISOString()
+        .replaceAll(/[-:]|\..*/g, '');
+    return `${time}-${system}-${workload}-${seed}-${randomBytes(2).toString('hex')}`;
+};

@@ -1,0 +1,105 @@
+/**
+ * Combines the parameters of a run: first those of the user (command line or `schism.config.ts`), then those of a
+ * replayed finding, then defaults.
+ */
+import { randomInt } from 'node:crypto';
+import { describeDefault } from '../../checkers/core/options.ts';
+import { defined } from '../../results/defined.ts';
+import { findingPlan, findingSpec } from '../../results/finding.ts';
+import { MAX_SEED } from '../../results/run-parameters.ts';
+import { requirePlugIn } from '../base/catalog.ts';
+import { UsageError } from '../base/errors.ts';
+import { version } from '../base/version.ts';
+import { backends } from './backends.ts';
+import { resolveFileNames } from './own-files.ts';
+import { formatFirstIssue } from './schedule/check.ts';
+import { readJson } from './schedule/read.ts';
+import { listExternalCode, listTextOptions, requireTrust } from './trust.ts';
+/**
+ * Merges the user's parameters with those of a replayed finding.
+ * @throws UsageError if the plan is for another system, or if there is more than one schedule
+ */
+export const makeRequest = (input) => {
+    const { system, cluster, parameters, options, planFile, warn, seed } = input;
+    const { spec, catalog } = system;
+    const schedule = findScheduleSource(planFile, parameters);
+    const finding = planFile === undefined ? undefined : readFinding(planFile);
+    if (finding !== undefined && finding.system !== spec.system)
+        throw new UsageError(`${planFile}: made for the system ${finding.system}, not for ${spec.system}`);
+    for (const line of finding === undefined ? [] : listChangesSinceFinding(finding, catalog))
+        warn(`${planFile}: ${line}`);
+    const { schedule: _, ...replayed } = finding
+        ? findingToRequest(finding, catalog)
+        : { schedule: [] };
+    if (finding !== undefined) {
+        // The system and the files of plug-ins always come from the user.
+        const { image, workload, schedule } = finding;
+        const code = listExternalCode(defined({ image, workload, schedule }));
+        requireTrust(planFile, [...code, ...listTextOptions(finding, catalog, options)], parameters);
+    }
+    return {
+        seed: seed ?? randomInt(MAX_SEED),
+        ...system.cluster?.defaults?.(parameters),
+        ...backends[cluster].defaults,
+        ...(system.cluster === undefined && backends[cluster].serverDefaults),
+        ...(schedule !== undefined && { faults: [] }),
+        ...replayed,
+        ...resolveFileNames(parameters, catalog),
+        ...spec,
+        cluster,
+        options: { ...(finding && selectKnownOptions(finding, catalog)), ...options },
+        ...defined({ planFile }),
+    };
+};
+/**
+ * Names the source of the schedule that the user chose: a plan, a template or a list of faults.
+ * @throws UsageError for more than one
+ */
+export const findScheduleSource = (plan, { template, faults }) => {
+    const [one, other] = Object.keys(defined({ plan, template, faults }));
+    if (other === undefined)
+        return one;
+    throw new UsageError(`${one} and ${other} cannot be combined: choose one`);
+};
+/**
+ * Converts a finding to a run request, without the user's files that the finding names. The caller must still decide whether
+ * to trust the remaining code: see `trust.ts`.
+ */
+export const findingToRequest = (plan, catalog) => {
+    const { userSystem: _, workloadFile: __, plugIns: ___, ...spec } = findingSpec.parse(plan);
+    return { ...spec, options: selectKnownOptions(plan, catalog) };
+};
+/** Reads a finding; undefined if the file is another kind of plan. @throws UsageError naming the file and the field */
+export const readFinding = (file, rules) => {
+    const found = readJson(file, rules);
+    if (typeof found !== 'object' || found === null || !('violates' in found))
+        return undefined;
+    const result = findingPlan.safeParse(found);
+    if (!result.success)
+        throw new UsageError(`${file}: ${formatFirstIssue(result.error)}`);
+    return result.data;
+};
+/** Lists what has changed since the finding was saved, such as added or removed options. Returns one line per change. */
+export const listChangesSinceFinding = (plan, catalog) => {
+    const known = findOptions(plan, catalog);
+    const gone = Object.keys(plan.options).filter((name) => !Object.hasOwn(known, name));
+    const fresh = Object.keys(known).filter((name) => !Object.hasOwn(plan.options, name));
+    return [
+        ...(plan.schism === version
+            ? []
+            : [
+                `found by schism ${plan.schism}; in version ${version} its seed may produce a different run`,
+            ]),
+        ...gone.map((name) => `option ${name}=${plan.options[name]} no longer exists: ignored`),
+        ...fresh.map((name) => `option ${name} is new: using its default ${describeDefault(known[name])}`),
+    ];
+};
+/** The options of a finding that still exist. */
+const selectKnownOptions = (plan, catalog) => {
+    const known = findOptions(plan, catalog);
+    return Object.fromEntries(Object.entries(plan.options).filter(([name]) => Object.hasOwn(known, name)));
+};
+const findOptions = ({ system, workload }, catalog) => ({
+    ...requirePlugIn('system', catalog.systems, system).options,
+    ...requirePlugIn('workload', catalog.workloads, workload).options,
+});

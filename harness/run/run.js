@@ -1,0 +1,127 @@
+/**
+ * One run, from plan to verdict. Whatever happens (a fault without effect, a node that dies, an uncaught error,
+ * Ctrl-C), faults are healed, the history is kept and checked, and the containers are removed. Infrastructure problems
+ * are listed beside the verdict and never replace it.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { hasReason, INTERRUPTION } from '../../results/outcome.ts';
+import { createRunFolder, EXECUTED_FILE, files, HistoryLog, writeAtomically, writeRun, writeVerdict, } from '../../results/store.ts';
+import { classifyError } from '../base/classify-error.ts';
+import { realClock, withDeadline } from '../base/clock.ts';
+import { catchMessages, EnvironmentError } from '../base/errors.ts';
+import { mapStrings } from '../base/foreign-text.ts';
+import { maskSecrets } from '../base/secrets.ts';
+import { withUncaughtErrors } from '../base/uncaught.ts';
+import { withReasons } from '../judge/record.ts';
+import { cleanLogs, withCleanEvents } from './clean-records.ts';
+import { revealOptions } from './secret-options.ts';
+import { TestRun } from './test-run.ts';
+/** The timeout for each teardown step, ms. After a timeout, teardown continues with the next step. */
+const STEP_MS = 120000;
+/**
+ * Executes a run in a new folder of the store. Never throws because of the cluster or the tested system.
+ * @throws StoreError if the folder cannot be made
+ */
+export const runInStore = (asked) => withUncaughtErrors((uncaught) => runAndJudge(asked, uncaught));
+const runAndJudge = async (asked, uncaught) => {
+    const options = { ...asked, run: withClockOrigin(asked) };
+    const { store, progress, limits, reportMode, withActivity, onViolation, signal } = options;
+    const revealed = revealOptions(options.run, asked.catalog);
+    const folder = createRunFolder(store, options.run.id);
+    writeRun(folder, options.run);
+    const testRun = createTestRun(folder, options, revealed, uncaught);
+    const reasons = [];
+    const handleProblem = (reason) => {
+        // An uncaught error aborts the run like Ctrl-C. Do not report an interrupt then, because the error is reported
+        // separately.
+        if (reason.code === 'interrupted' && uncaught.signal.aborted)
+            return;
+        reasons.push(reason);
+        // Errors from `warn` are ignored: it writes to the history, and an unwritable history may be the very problem.
+        catchMessages(() => testRun.warn(reason.message));
+    };
+    const attempt = async (step, work) => {
+        const late = () => new EnvironmentError(`${step} did not end within ${STEP_MS / 1000} s`);
+        try {
+            await withDeadline(realClock(), STEP_MS, work, late);
+        }
+        catch (error) {
+            handleProblem(classifyError(error, 'infrastructure'));
+        }
+    };
+    progress.start();
+    const stopping = onViolation?.stops ? await import('./stop-on-violation.ts') : undefined;
+    const stop = (anomaly) => testRun.stopEarly?.(anomaly);
+    const endWatch = stopping?.watchForViolation({ folder, limits, progress, stop });
+    await testRun.executeAndHeal(handleProblem);
+    options.onExecuted?.();
+    const early = await endWatch?.();
+    for (const reason of await uncaught.takeReasons())
+        handleProblem(reason);
+    if (signal.aborted && !hasReason({ reasons }, 'interrupted'))
+        reasons.unshift(INTERRUPTION);
+    await attempt('closing the history', () => testRun.close());
+    const executed = mapStrings(testRun.executedSchedule(), maskSecrets);
+    await attempt(`writing ${EXECUTED_FILE}`, () => writeAtomically(folder, EXECUTED_FILE, `${JSON.stringify(executed, null, 2)}\n`));
+    progress.printLine('checking the history');
+    // The logs are saved first, because the verdict quotes them.
+    await attempt('saving the logs', () => testRun.saveLogs(join(folder, files.logs)));
+    await attempt('masking secrets in the logs', () => cleanLogs(join(folder, files.logs)));
+    const known = reasons.splice(0);
+    const judge = (input) => options.judge.judge(input, limits, reportMode);
+    const reportAgain = (verdict) => judge({ path: folder, verdict, withActivity });
+    const check = async () => {
+        const whole = await judge({ path: folder, reasons: known, withActivity });
+        const rescued = early && stopping?.fallBackToEarlyVerdict(whole.verdict, early);
+        return rescued ? reportAgain(rescued) : whole;
+    };
+    const checking = check();
+    let kept;
+    const leaveCluster = async () => {
+        const hasViolation = () => checking.then(({ verdict }) => verdict.valid === false, () => false);
+        if (onViolation?.keepsCluster && (await hasViolation()) && !signal.aborted)
+            await attempt('keeping the cluster', async () => {
+                kept = await testRun.keepCluster?.();
+            });
+        if (kept === undefined)
+            await attempt('removing the cluster', () => testRun.removeCluster());
+    };
+    const [checked] = await Promise.allSettled([checking, leaveCluster()]);
+    for (const reason of await uncaught.takeReasons())
+        handleProblem(reason);
+    progress.stop();
+    if (checked.status === 'rejected')
+        throw checked.reason;
+    let judged = checked.value;
+    // Rare: the containers could not be removed, or a driver threw late. The report must mention it.
+    if (reasons.length > 0)
+        judged = await reportAgain(withReasons(judged.verdict, reasons));
+    // A checker thread that exceeded its limits has not written a verdict.
+    if (!existsSync(join(folder, files.verdict)))
+        catchMessages(() => writeVerdict(folder, judged.verdict));
+    const run = { ...testRun.run, options: options.run.options };
+    return { ...judged, folder, run, executed, ...(kept && { kept }) };
+};
+/** Adds the wall-clock time at which the history starts, to align logs with it. */
+const withClockOrigin = ({ run, environment: { origin } }) => origin === undefined ? run : { ...run, clockOrigin: origin.toISOString() };
+/**
+ * Creates the object that executes the run's phases. `revealed` is the run with its secrets in plain text, and must not be
+ * stored.
+ */
+const createTestRun = (folder, options, revealed, uncaught) => {
+    const { run, catalog, environment, progress, signal } = options;
+    const context = {
+        run: revealed,
+        catalog,
+        log: withCleanEvents(new HistoryLog(join(folder, files.history))),
+        onReady: (known) => writeRun(folder, { ...known, options: run.options }),
+        onEvent: (event) => progress.handleEvent(event),
+        printLine: (line) => progress.printLine(line),
+        signal: AbortSignal.any([signal, uncaught.signal]),
+        overdue: uncaught.overdue,
+    };
+    return 'createPhases' in environment
+        ? environment.createPhases(context)
+        : new TestRun({ ...context, environment });
+};

@@ -1,0 +1,179 @@
+import { UsageError } from '../../base/errors.ts';
+import { findPatternProblem } from '../../base/patterns.ts';
+import { suggestion } from '../../base/suggestion.ts';
+import { EVENT_NODE, EVENT_PEER, fillEventNodes, mentions } from './aim.ts';
+import { belongsTo, describeUnknownTarget } from './targets.ts';
+import { earliestStarts, findAwaitedEpisode, isBefore, roundSeconds, startsWhenPreviousEnds, } from './times.ts';
+/**
+ * Returns the schedule with its plans parsed by their faults. @param source the schedule's origin, which begins every
+ * error message @throws UsageError
+ */
+export const checkSchedule = (source, schedule, context) => {
+    const episodes = schedule.episodes.map((episode, place) => {
+        const where = `${source}: episodes.${place}`;
+        checkTrigger(`${where}.when`, episode.when, schedule.episodes, context);
+        checkTrigger(`${where}.until`, episode.until, schedule.episodes, context);
+        checkTrigger(`${where}.aim`, episode.aim, schedule.episodes, context);
+        return { ...episode, plan: checkEpisodePlan(where, episode, context) };
+    });
+    checkUniqueNames(source, episodes);
+    checkTimes(source, episodes, schedule.quiet ?? [], context);
+    checkOverlaps(source, episodes);
+    return { ...schedule, episodes };
+};
+/** Like `checkPlan`. A plan that targets the nodes of its event is checked with example nodes, and keeps its placeholders. */
+const checkEpisodePlan = (where, episode, context) => {
+    const { plan, aim } = episode;
+    const used = [EVENT_NODE, EVENT_PEER].filter((placeholder) => mentions(plan, placeholder));
+    if (used.length === 0)
+        return checkPlan(where, episode, context);
+    const on = aim !== undefined && 'on' in aim ? aim.on : '';
+    const kinds = ['send', 'receive', ...(used.includes(EVENT_PEER) ? [] : ['log', 'leader-change'])];
+    if (!kinds.includes(on))
+        throw new UsageError(`${where}.plan: found ${used.at(-1)}: expected an "aim" on ${kinds.join(' or ')}`);
+    const [node = '', peer = node] = context.topology.members.map(({ name }) => name);
+    checkPlan(where, { ...episode, plan: fillEventNodes(plan, { node, peer }) }, context);
+    return plan;
+};
+/** Returns the plan as its fault parses it. @throws UsageError that begins with `where` */
+export const checkPlan = (where, { fault: name, plan }, { faults, topology }) => {
+    const fault = faults.get(name);
+    if (fault === undefined)
+        throw new UsageError(`${where}.fault: unknown fault ${JSON.stringify(name)}${suggestion(name, [...faults.keys()])}`);
+    const parsed = fault.schema.safeParse(plan);
+    if (!parsed.success)
+        throw new UsageError(formatFirstIssue(parsed.error, [where, 'plan']));
+    const [stranger] = fault.unknownNodes(parsed.data, topology);
+    if (stranger !== undefined)
+        throw new UsageError(`${where}.plan: ${describeUnknownTarget(stranger, topology)}`);
+    const refusal = fault.refuses?.(parsed.data, topology);
+    if (refusal !== undefined)
+        throw new UsageError(`${where}.plan: ${refusal}`);
+    return parsed.data;
+};
+const checkTrigger = (where, trigger, episodes, { topology, timeLimitS }) => {
+    if (trigger === undefined)
+        return;
+    const refuse = (message) => {
+        throw new UsageError(`${where}${message}`);
+    };
+    for (const field of ['plus', 'within'])
+        if ((trigger[field] ?? 0) > timeLimitS)
+            refuse(`.${field}: ${trigger[field]} s is after the time limit of ${timeLimitS} s`);
+    if (!('on' in trigger))
+        return;
+    if (trigger.on === 'leader-change' && !topology.hasPrimaries)
+        refuse('.on: this system does not report its leader, so `leader-change` cannot be a trigger');
+    if (trigger.on === 'log') {
+        const problem = findPatternProblem(trigger.pattern);
+        if (problem !== undefined)
+            refuse(`.pattern: ${problem}`);
+    }
+    if ('node' in trigger || 'role' in trigger) {
+        const { node, role } = trigger;
+        const { members } = topology;
+        const unknown = [
+            ...(node === undefined || members.some(({ name }) => name === node) ? [] : [node]),
+            ...(role === undefined || members.some((member) => belongsTo(member, role)) ? [] : [role]),
+        ][0];
+        if (unknown !== undefined)
+            refuse(`: ${describeUnknownTarget(unknown, topology)}`);
+    }
+    if ('episode' in trigger && findAwaitedEpisode(trigger, episodes) === undefined) {
+        const names = episodes.flatMap(({ name }) => name ?? []);
+        refuse(`.episode: unknown episode ${JSON.stringify(trigger.episode)}. ` +
+            `Expected an index from 0 to ${episodes.length - 1} or a name: ${names.join(', ') || 'none'}`);
+    }
+};
+const checkUniqueNames = (source, episodes) => {
+    const places = new Map();
+    for (const [place, { name }] of episodes.entries()) {
+        if (name === undefined)
+            continue;
+        const other = places.get(name);
+        if (other !== undefined)
+            throw new UsageError(`${source}: episodes.${place}.name: episodes.${other} already has the name ${JSON.stringify(name)}`);
+        places.set(name, place);
+    }
+};
+const checkTimes = (source, episodes, quiet, { timeLimitS }) => {
+    for (const [place, start] of earliestStarts(episodes).entries()) {
+        const where = `${source}: episodes.${place}`;
+        if (start === undefined)
+            throw new UsageError(`${where}.when: depends on itself, so it can never start`);
+        const { at, for: length, until } = episodes[place];
+        // If a trigger can end the episode, its length is only an upper bound.
+        const end = start + (until === undefined ? length : 0);
+        if (isBefore(timeLimitS, end))
+            throw new UsageError(`${where}: ends at ${roundSeconds(end)} s${at === undefined ? ' at the earliest' : ''}: ` +
+                `after the time limit of ${timeLimitS} s (--time-limit)`);
+        const window = quiet.find((one) => at !== undefined && isBefore(at, one.at + one.for) && isBefore(one.at, end));
+        if (window !== undefined)
+            throw new UsageError(`${where}.at: active from ${at} to ${roundSeconds(end)} s, ` +
+                `which overlaps the quiet window from ${window.at} to ${roundSeconds(window.at + window.for)} s`);
+    }
+};
+/** Rejects overlapping episodes of the same fault, because healing one episode would also end the other. */
+const checkOverlaps = (source, episodes) => {
+    const refuse = (place, message) => {
+        throw new UsageError(`${source}: episodes.${place}.${message}: episodes of the same fault cannot overlap`);
+    };
+    const ends = new Map();
+    const timed = [...episodes.entries()].flatMap(([place, { at, ...rest }]) => at === undefined ? [] : [{ ...rest, at, place }]);
+    for (const { place, fault, at, for: length } of timed.toSorted((a, b) => a.at - b.at)) {
+        const end = ends.get(fault) ?? 0;
+        if (isBefore(at, end))
+            refuse(place, `at: ${at} s is before the previous ${fault} ends (${roundSeconds(end)} s)`);
+        ends.set(fault, at + length);
+    }
+    for (const [place, { fault, when }] of episodes.entries()) {
+        const before = episodes[findAwaitedEpisode(when, episodes) ?? -1];
+        if (before?.fault !== fault || before.until !== undefined)
+            continue;
+        const installed = when !== undefined && 'on' in when && when.on === 'installed';
+        if (installed && (when.plus ?? 0) < before.for)
+            refuse(place, `when: starts while the ${fault} that it waits for is still active`);
+    }
+    const followed = new Map();
+    for (const place of episodes.keys())
+        for (const before of episodes.keys()) {
+            if (before === place || !startsWhenPreviousEnds(place, before, episodes))
+                continue;
+            if (followed.has(before))
+                refuse(place, `when: starts at the same time as episodes.${followed.get(before)}`);
+            followed.set(before, place);
+        }
+};
+/** Formats the first issue as "path: message". For a union, picks the branch that was probably meant. */
+export const formatFirstIssue = (error, before = []) => {
+    const { path, message } = findBestIssue(error.issues);
+    const place = [...before, ...path].join('.');
+    const told = message
+        .replace(/^Invalid input: /, '')
+        .replace(/, received (.*)$/, (_, found) => found === 'undefined' ? ', found nothing' : `, found ${found}`);
+    return place === '' ? told : `${place}: ${told}`;
+};
+/** Picks the most helpful validation issue. For a union, it uses the branch that parsed furthest, which the user probably meant. */
+export const findBestIssue = (issues) => {
+    const [issue] = issues;
+    if (issue === undefined)
+        return { path: [], message: 'not valid' };
+    if (issue.code !== 'invalid_union' || issue.errors.length === 0)
+        return { path: issue.path, message: issue.message };
+    const firsts = issue.errors.map(([first]) => first);
+    const types = firsts.flatMap((one) => one?.code === 'invalid_type' && one.path.length === 0 ? one.expected : []);
+    // The value has the wrong type for every branch, so the message lists all their types.
+    if (types.length === firsts.length && issue.message === 'Invalid input')
+        return {
+            path: issue.path,
+            message: firsts[0].message.replace(types[0], [...new Set(types)].join(' or ')),
+        };
+    const [best] = issue.errors
+        .filter((branch) => branch.length > 0)
+        .map((branch) => ({ count: branch.length, inner: findBestIssue(branch) }))
+        .toSorted((a, b) => b.inner.path.length - a.inner.path.length || a.count - b.count);
+    // The union's own message is more helpful than that of a branch that failed at its first field.
+    if (best === undefined || (best.inner.path.length === 0 && issue.message !== 'Invalid input'))
+        return { path: issue.path, message: issue.message };
+    return { path: [...issue.path, ...best.inner.path], message: best.inner.message };
+};

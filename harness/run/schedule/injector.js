@@ -1,0 +1,351 @@
+/**
+ * Executes a fault schedule: waits for the time or trigger of each episode, injects its fault, and heals it at the end.
+ * Episodes of different faults run in parallel, so that a slow injection does not delay another episode's heal.
+ * Episodes of the same fault run one after another, because healing a fault undoes all its effects. Episodes that do
+ * not overlap in the plan never overlap in the run either: a late episode delays the next one. A fault without effect
+ * is an infrastructure failure and ends the run, because a run without faults proves nothing.
+ */
+import { setMaxListeners } from 'node:events';
+import { pluralize } from '../../../checkers/shared/format.ts';
+import { seconds, sleep } from '../../base/clock.ts';
+import { EnvironmentError, FaultWithoutEffect, messageOf } from '../../base/errors.ts';
+import { EVENT_PEER, mentions } from './aim.ts';
+import { EpisodeRunner } from './performer.ts';
+import { findAwaitedEpisode, isBefore, startsWhenPreviousEnds } from './times.ts';
+import { describeTrigger } from './triggers.ts';
+/** A promise that can be resolved from outside. */
+class Deferred {
+    resolve = () => { };
+    promise = new Promise((resolve) => {
+        this.resolve = resolve;
+    });
+}
+/** An abort reason: the remaining episodes are skipped on purpose, so they need no warning. */
+export const STOPPED_AT_VIOLATION = 'the run was stopped at a violation';
+export class Injector {
+    options;
+    /** One queue per fault, so that its episodes run one at a time. Each promise resolves when the last queued episode ends. */
+    queues = new Map();
+    performer;
+    /** Resolved when an episode ends: healed, replaced or skipped. */
+    ends;
+    /** Episodes whose trigger has fired. */
+    triggered = new Set();
+    /** The events that aimed episodes have hit. */
+    events = new Map();
+    start;
+    /** Node → the time until which its clients make no new calls; ns on the clock. */
+    idleUntil = new Map();
+    /** All times in the schedule count from the moment when the injector is created. */
+    constructor(options) {
+        this.options = options;
+        this.start = options.clock.now();
+        this.performer = new EpisodeRunner(options);
+        this.ends = options.schedule.episodes.map(() => new Deferred());
+    }
+    /**
+     * Runs the schedule until its end or until the signal aborts, then heals all active faults. @throws EnvironmentError
+     * if a fault had no effect or did not heal
+     */
+    async run(signal) {
+        const failing = new AbortController();
+        const either = AbortSignal.any([signal, failing.signal]);
+        // Every waiting episode adds a listener to this signal, so Node's listener limit is lifted.
+        setMaxListeners(0, either);
+        const results = await Promise.allSettled(this.groupReplacements().map((chain) => this.runGroup(chain, either).catch((error) => {
+            failing.abort();
+            throw error;
+        })));
+        const failed = results.find((result) => result.status === 'rejected');
+        // After an infrastructure failure, skipped episodes get no warnings. The warnings would bury the real error.
+        const isBroken = signal.reason instanceof EnvironmentError || (failed && this.options.isInexact);
+        for (const number of this.options.schedule.episodes.keys()) {
+            if (this.performer.isOver(number))
+                continue;
+            if (signal.reason === STOPPED_AT_VIOLATION)
+                this.performer.recordSkipped(number, STOPPED_AT_VIOLATION);
+            else if (isBroken)
+                this.performer.recordSkipped(number, 'the run failed first');
+            else
+                this.recordSkipped(number, 'the main phase ended first');
+        }
+        if (failed)
+            throw failed.reason;
+    }
+    /**
+     * Slow injections and heals delay later episodes, especially on a busy host. The main phase is extended for these
+     * episodes, because a run that misses a planned fault gets no verdict.
+     * @returns a signal that aborts when they have ended or when `signal` aborts; undefined if no episode is late
+     */
+    findLateEpisodes(signal) {
+        const { schedule, lenientFaults, recorder } = this.options;
+        if (lenientFaults || signal.aborted)
+            return undefined;
+        const late = [...schedule.episodes.keys()].filter((number) => !this.performer.hasBegun(number) && this.willBegin(number));
+        if (late.length === 0)
+            return undefined;
+        if (schedule.calls === undefined) {
+            const message = `the run went on after its time limit for ${pluralize(late.length, 'late fault')}`;
+            recorder.recordObservation({ kind: 'warning', message });
+        }
+        const ended = new AbortController();
+        void Promise.all(late.map((number) => this.ends[number].promise)).then(() => ended.abort());
+        return AbortSignal.any([signal, ended.signal]);
+    }
+    /**
+     * Whether an episode has begun or is certain to begin. An episode that waits for an event in the tested system is not
+     * certain.
+     */
+    willBegin(number) {
+        if (this.performer.hasBegun(number))
+            return true;
+        if (this.performer.isOver(number))
+            return false;
+        const { when, aim } = this.episode(number);
+        if (aim !== undefined)
+            return this.events.has(number);
+        if (when === undefined || this.triggered.has(number))
+            return true;
+        const awaited = findAwaitedEpisode(when, this.options.schedule.episodes);
+        return awaited !== undefined && this.willBegin(awaited);
+    }
+    /** The results of all finished episodes, in the order of the schedule. */
+    executedEpisodes() {
+        return this.performer.executedEpisodes();
+    }
+    /** Groups episodes that replace each other without a heal in between. Every other episode forms its own group. */
+    groupReplacements() {
+        const { schedule, faults } = this.options;
+        const { episodes } = schedule;
+        const next = new Map();
+        for (const [place, { fault }] of episodes.entries()) {
+            if (faults.get(fault).replaces !== true)
+                continue;
+            const before = episodes.findIndex((_, other) => startsWhenPreviousEnds(place, other, episodes));
+            if (before !== -1)
+                next.set(before, place);
+        }
+        const later = new Set(next.values());
+        const firsts = [...episodes.keys()].filter((place) => !later.has(place));
+        return firsts.map((first) => {
+            const chain = [first];
+            for (let place = next.get(first); place !== undefined; place = next.get(place))
+                chain.push(place);
+            return chain;
+        });
+    }
+    async runGroup(chain, signal) {
+        const [first = 0] = chain;
+        try {
+            if (!(await this.waitForStart(first, signal)))
+                return;
+            const endTurn = await this.waitForTurn(this.episode(first).fault);
+            try {
+                await this.injectGroup(chain, signal);
+                await this.repair(signal);
+            }
+            finally {
+                endTurn();
+            }
+        }
+        finally {
+            for (const number of chain)
+                this.ends[number].resolve();
+        }
+    }
+    /** Runs a group of episodes from the first injection to the heal. */
+    async injectGroup(chain, signal) {
+        const { performer } = this;
+        let active;
+        let failure;
+        for (const number of chain) {
+            if (signal.aborted)
+                break;
+            const next = await performer.inject(number, this.events.get(number));
+            if (active !== undefined) {
+                performer.recordReplacement(active, next);
+                this.ends[active.number].resolve();
+            }
+            active = next;
+            if (!next.evidence.held) {
+                failure = `${performer.formatName(number)} had no effect: ${next.evidence.summary}`;
+                break;
+            }
+            this.idleClients(active);
+            await this.waitForEnd(active, signal);
+            // `recordRemark` queries the cluster, which shifts the timing. It is skipped where a replay or a simulated hunt needs
+            // exact timing.
+            const { lenientFaults, isInexact, schedule } = this.options;
+            if ((isInexact || !lenientFaults) && schedule.calls === undefined)
+                await performer.recordRemark(active);
+        }
+        try {
+            // A failed injection may have partial effects, so it is healed too.
+            if (active !== undefined)
+                await performer.heal(active);
+        }
+        finally {
+            if (failure !== undefined)
+                this.reportFailure(failure);
+        }
+    }
+    /** Lets the system's readiness check repair it, if no fault is active and another one follows. */
+    async repair(signal) {
+        const { performer } = this;
+        const { repairMs, schedule, cluster, recorder } = this.options;
+        const open = [...schedule.episodes.keys()].filter((number) => !performer.isOver(number));
+        if (repairMs === undefined || open.length === 0)
+            return;
+        if (open.some((number) => performer.hasBegun(number)))
+            return;
+        await cluster.awaitReady?.(repairMs, signal).catch((error) => {
+            // The end of the run judges whether the system recovers.
+            if (!signal.aborted)
+                recorder.recordObservation({ kind: 'warning', message: messageOf(error) });
+        });
+    }
+    idleClients({ number, startedAt, injection }) {
+        const { idleClients } = this.episode(number);
+        if (idleClients === undefined)
+            return;
+        for (const node of injection?.targets ?? [])
+            this.idleUntil.set(node, startedAt + seconds(idleClients));
+    }
+    reportFailure(message) {
+        if (!this.options.lenientFaults)
+            throw new FaultWithoutEffect(message);
+        this.options.recorder.recordObservation({ kind: 'warning', message });
+    }
+    /** Waits for the start of an episode. @returns whether it should start */
+    async waitForStart(number, signal) {
+        const { at, when, aim } = this.episode(number);
+        if (at !== undefined) {
+            await this.sleepUntil(this.start + seconds(at), signal);
+            await Promise.all(this.plannedBefore(at).map((other) => this.ends[other].promise));
+        }
+        if (aim !== undefined && !signal.aborted)
+            return this.waitForAim(number, aim, signal);
+        if (when === undefined)
+            return !signal.aborted;
+        if (!(await this.waitForTrigger(number, when, signal)))
+            return false;
+        await this.sleepUntil(this.options.clock.now() + seconds(when.plus ?? 0), signal);
+        await this.sleepUntil(this.endOfQuiet(), signal);
+        return !signal.aborted;
+    }
+    /** Waits for the event of an aimed episode, at most until the episode's planned end. @returns whether it should start */
+    async waitForAim(number, aim, signal) {
+        const { clock, triggers, cluster } = this.options;
+        const { at = 0, for: length, plan } = this.episode(number);
+        const withinS = Math.min(length - (aim.plus ?? 0), aim.within ?? length);
+        const late = new AbortController();
+        const leftNs = this.start + seconds(at + withinS) - clock.now();
+        if (leftNs <= 0)
+            late.abort();
+        const cancel = clock.after(Math.max(0, leftNs), () => late.abort());
+        const event = await triggers.waitFor(aim, cluster.nodes, AbortSignal.any([signal, late.signal]));
+        cancel();
+        if (event === undefined) {
+            if (!signal.aborted)
+                this.recordMissed(number, aim, 'in time');
+            return false;
+        }
+        if (mentions(plan, EVENT_PEER) && !(await this.isRunningNode(event.peer))) {
+            this.recordSkipped(number, `the other end of the message, ${event.peer}, is no running node`);
+            return false;
+        }
+        this.events.set(number, event);
+        await this.sleepUntil(clock.now() + seconds(aim.plus ?? 0), signal);
+        return !signal.aborted;
+    }
+    async isRunningNode(name = '') {
+        const { nodes, processes } = this.options.cluster;
+        if (!nodes.some((node) => node.name === name))
+            return false;
+        return (await processes?.state(name))?.state !== 'gone';
+    }
+    /** Episodes that are planned to end before a time, s. */
+    plannedBefore(time) {
+        return [...this.options.schedule.episodes].flatMap(({ at, for: length }, number) => at !== undefined && !isBefore(time, at + length) ? [number] : []);
+    }
+    async waitForTrigger(number, trigger, signal) {
+        const { clock, triggers, cluster } = this.options;
+        const late = new AbortController();
+        const cancel = trigger.within === undefined
+            ? () => { }
+            : clock.after(seconds(trigger.within), () => late.abort());
+        const either = AbortSignal.any([signal, late.signal]);
+        const came = await triggers.waitFor(trigger, cluster.nodes, either);
+        cancel();
+        if (came) {
+            this.triggered.add(number);
+            return true;
+        }
+        const patience = late.signal.aborted ? `within ${trigger.within} s` : 'during the main phase';
+        this.recordMissed(number, trigger, patience);
+        return false;
+    }
+    recordMissed(number, trigger, when) {
+        const why = this.options.triggers.explainUnseenType(trigger);
+        const missed = `${describeTrigger(trigger)} did not happen ${when}`;
+        this.recordSkipped(number, why === undefined ? missed : `${missed}; ${why}`);
+    }
+    recordSkipped(number, reason) {
+        this.performer.recordSkipped(number, reason);
+        const message = `${this.performer.formatName(number)} was not injected: ${reason}`;
+        this.options.recorder.recordObservation({ kind: 'warning', message });
+    }
+    /** Waits until an active episode ends or a quiet window starts. */
+    async waitForEnd({ number, startedAt }, signal) {
+        const { clock, triggers, cluster } = this.options;
+        const { at = 0, for: length, until, aim, lasts = length } = this.episode(number);
+        const latest = aim === undefined ? Number.POSITIVE_INFINITY : this.start + seconds(at + length);
+        const over = new AbortController();
+        const either = AbortSignal.any([signal, over.signal]);
+        const early = async (trigger) => {
+            if (!(await triggers.waitFor(trigger, cluster.nodes, either)))
+                return;
+            await this.sleepUntil(clock.now() + seconds(trigger.plus ?? 0), either);
+            over.abort();
+        };
+        const ending = until === undefined ? undefined : early(until);
+        const due = Math.min(startedAt + seconds(lasts), latest, this.nextQuiet(startedAt));
+        await this.sleepUntil(due, either);
+        over.abort();
+        await ending;
+        const why = until && triggers.explainUnseenType(until);
+        if (why === undefined)
+            return;
+        const message = `${this.performer.formatName(number)} did not end early: ${why}`;
+        this.options.recorder.recordObservation({ kind: 'warning', message });
+    }
+    /** Waits until no other episode of the fault is active. @returns a function that lets the next one start */
+    async waitForTurn(fault) {
+        const before = this.queues.get(fault);
+        const turn = new Deferred();
+        this.queues.set(fault, turn.promise);
+        await before;
+        return turn.resolve;
+    }
+    /** Sleeps until a time, ns on the clock. Returns at once when the signal aborts. */
+    async sleepUntil(due, signal) {
+        const { clock } = this.options;
+        while (!signal.aborted && clock.now() < due)
+            await sleep(clock, due - clock.now(), signal);
+    }
+    /** The end of the current quiet window, or now if there is none; ns on the clock. */
+    endOfQuiet() {
+        const now = this.options.clock.now();
+        const at = (now - this.start) / 1e9;
+        const window = this.options.schedule.quiet?.find((one) => at >= one.at && at < one.at + one.for);
+        return window === undefined ? now : this.start + seconds(window.at + window.for);
+    }
+    /** The start of the next quiet window after a time; ns on the clock. */
+    nextQuiet(time) {
+        const starts = (this.options.schedule.quiet ?? []).map(({ at }) => this.start + seconds(at));
+        return Math.min(Number.POSITIVE_INFINITY, ...starts.filter((at) => at > time));
+    }
+    episode(number) {
+        return this.options.schedule.episodes[number];
+    }
+}

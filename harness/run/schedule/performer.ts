@@ -1,0 +1,363 @@
+/**
+ * Injects and heals episodes, and verifies both. Records each step with its evidence in the history and in the executed
+ * schedule.
+ */
+import type { Evidence, Json } from '../../../checkers/shared/fault-events.ts'
+import { defined } from '../../../results/defined.ts'
+import type {
+  ExecutedEpisode,
+  FiredTrigger,
+  PlannedEpisode,
+  Schedule,
+} from '../../../results/schedule.ts'
+import { type Clock, milliseconds, sleep, withDeadline } from '../../base/clock.ts'
+import { EnvironmentError, messageOf } from '../../base/errors.ts'
+import type { Recorder } from '../../base/recorder.ts'
+import type { Cluster } from '../../plugin/cluster.ts'
+import type { Fault, Injection } from '../../plugin/fault.ts'
+import type { Random } from '../../plugin/random.ts'
+import { fillEventNodes } from './aim.ts'
+import { roundSeconds } from './times.ts'
+import { describeFiredTrigger } from './triggers.ts'
+
+/** Default deadlines for each step of a fault, ms. */
+export const DEADLINES_MS = { injection: 120_000, evidence: 60_000, heal: 60_000 } as const
+
+class StepTimeout extends EnvironmentError {}
+
+/** Runs a step of a fault. @throws EnvironmentError if it exceeds its deadline; the step is not stopped */
+const withFaultDeadline = <T>(
+  clock: Clock,
+  what: keyof typeof DEADLINES_MS,
+  work: () => Promise<T>,
+  ms: number = DEADLINES_MS[what],
+): Promise<T> =>
+  withDeadline(clock, ms, work, () => new StepTimeout(`its ${what} timed out after ${ms / 1000} s`))
+
+/**
+ * Makes every later use of an episode's copy of the cluster throw. An injection that has timed out may still be waiting, for
+ * example for a leader. If it acted after its heal, the fault would stay, and the system would get the blame.
+ */
+const revoke = (cluster: Cluster, reason: unknown): void => {
+  const get = (): never => {
+    throw reason
+  }
+  for (const name of Object.keys(cluster)) Object.defineProperty(cluster, name, { get })
+}
+
+export interface EpisodeRunnerOptions {
+  readonly schedule: Schedule
+  readonly faults: ReadonlyMap<string, Fault>
+  readonly cluster: Cluster
+  readonly clock: Clock
+  readonly recorder: Pick<Recorder, 'recordFault' | 'recordObservation'>
+  /** Random stream for choosing targets; each episode gets its own fork. */
+  readonly random: Random
+  /**
+   * Whether to wait for the evidence of an injection only as long as the episode is to last. That suits simulated hunts: their
+   * faults act at once or never, and one pause of a dead node would otherwise delay all later faults by half of the run.
+   */
+  readonly isImpatient?: boolean
+}
+
+/** An active episode, possibly only partly installed. */
+export interface ActiveEpisode {
+  readonly number: number
+  /** When the injection started; ns on the clock. */
+  readonly startedAt: number
+  /** Absent if the injection failed, for example because no target was found. */
+  readonly injection?: Injection
+  /** The event that an aimed fault has hit. */
+  readonly event?: FiredTrigger
+  readonly installMs: number
+  readonly evidence: Evidence
+}
+
+/** How long to poll for evidence of an injection or heal, ms. */
+const EVIDENCE_MS = 5_000
+/** The least time for it with `isImpatient`, ms. */
+const MIN_EVIDENCE_MS = 300
+const POLL_MS = 50
+
+/** Recorded for a failed injection. */
+const NO_INJECTION: Injection = { targets: [], done: null }
+
+export class EpisodeRunner {
+  private readonly results = new Map<number, ExecutedEpisode>()
+  /** The active episodes. One of them may prevent another episode from healing. */
+  private readonly active = new Set<number>()
+  private readonly begun = new Set<number>()
+  private readonly start: number
+
+  /** All times in the executed schedule count from the moment when this object is created. */
+  constructor(private readonly options: EpisodeRunnerOptions) {
+    this.start = options.clock.now()
+  }
+
+  /** The results of all finished episodes, in the order of the schedule. */
+  executedEpisodes(): readonly ExecutedEpisode[] {
+    return [...this.results].toSorted(([a], [b]) => a - b).map(([, episode]) => episode)
+  }
+
+  hasBegun(number: number): boolean {
+    return this.begun.has(number)
+  }
+
+  isOver(number: number): boolean {
+    return this.results.has(number)
+  }
+
+  /** Injects an episode and verifies that it took effect. Never throws because of the fault. */
+  async inject(number: number, event?: FiredTrigger): Promise<ActiveEpisode> {
+    const { clock, recorder, random } = this.options
+    const { fault: name, plan: planned, aim } = this.episode(number)
+    const plan = event === undefined ? planned : fillEventNodes(planned, event)
+    const fault = this.options.faults.get(name)!
+    const cluster = { ...this.options.cluster, random: random.fork(`targets/${number}`) }
+    recorder.recordFault(name, 'invoke', {
+      phase: 'inject',
+      episode: number,
+      planned: plan,
+      ...defined({ harm: fault.harm }),
+    })
+    const startedAt = clock.now()
+    this.begun.add(number)
+    this.active.add(number)
+    let injection: Injection | undefined
+    let installed: number | undefined
+    let evidence: Evidence
+    try {
+      const deadlineMs = fault.deadlineMs?.(cluster)
+      const inject = () => fault.inject(cluster, plan)
+      const injected = await withFaultDeadline(clock, 'injection', inject, deadlineMs)
+      injection = injected
+      installed = clock.now()
+      evidence = await this.pollEvidence(
+        () => fault.observe(cluster, injected),
+        this.findPatienceMs(number),
+      )
+    } catch (error) {
+      if (error instanceof StepTimeout && injection === undefined) revoke(cluster, error)
+      evidence = { held: false, summary: messageOf(error) }
+    }
+    if (aim !== undefined && event !== undefined) {
+      const summary = `aimed at: ${describeFiredTrigger(aim, event)}; ${evidence.summary}`
+      evidence = { ...evidence, summary }
+    }
+    const installMs = toMs((installed ?? clock.now()) - startedAt)
+    const { targets, done } = injection ?? NO_INJECTION
+    const observeMs = toMs(clock.now() - (installed ?? clock.now()))
+    recorder.recordFault(
+      name,
+      evidence.held ? 'ok' : 'fail',
+      { phase: 'injected', episode: number, targets, done, installMs, observeMs, evidence },
+      evidence.held ? undefined : 'had no effect',
+    )
+    return {
+      number,
+      startedAt,
+      ...defined({ injection, event }),
+      installMs,
+      evidence,
+    }
+  }
+
+  /** The fault's optional warning about an episode that is about to end. */
+  async findRemark({ number, injection }: ActiveEpisode): Promise<string | undefined> {
+    const { cluster, faults } = this.options
+    const fault = faults.get(this.episode(number).fault)!
+    if (fault.remark === undefined || injection === undefined) return undefined
+    // A failure here must not prevent the heal.
+    return fault.remark(cluster, injection).catch(() => undefined)
+  }
+
+  /** Records the result of `findRemark` as a warning. */
+  async recordRemark(active: ActiveEpisode): Promise<void> {
+    const remark = await this.findRemark(active)
+    if (remark === undefined) return
+    this.options.recorder.recordObservation({
+      kind: 'warning',
+      message: `${this.formatName(active.number)}: ${remark}`,
+      unnoticedEpisode: active.number,
+    })
+  }
+
+  /**
+   * Heals an episode's fault and verifies that it is gone.
+   * @param othersWillEnd whether the other active episodes end by themselves, so that the evidence may wait for them
+   * @throws EnvironmentError if it is not gone
+   */
+  async heal(active: ActiveEpisode, othersWillEnd = true): Promise<Evidence> {
+    const { cluster, clock, recorder, faults } = this.options
+    const { number, injection } = active
+    const { fault: name } = this.episode(number)
+    const fault = faults.get(name)!
+    recorder.recordFault(name, 'invoke', { phase: 'heal', episode: number })
+    const begun = clock.now()
+    this.active.delete(number)
+    let undone: number | undefined
+    let evidence: Evidence
+    try {
+      await withFaultDeadline(clock, 'heal', () => fault.heal(cluster), fault.deadlineMs?.(cluster))
+      undone = clock.now()
+      evidence =
+        injection === undefined
+          ? { held: true, summary: 'nothing was injected' }
+          : await this.pollEvidence(
+              () => fault.healed(cluster, injection),
+              EVIDENCE_MS,
+              () => othersWillEnd && this.active.size > 0,
+            )
+    } catch (error) {
+      evidence = { held: false, summary: messageOf(error) }
+    }
+    this.recordEnd(active, begun, undone ?? clock.now(), evidence)
+    if (!evidence.held)
+      throw new EnvironmentError(
+        `${this.formatName(number)} did not heal: ${evidence.summary}`,
+        'fault-not-healed',
+      )
+    return evidence
+  }
+
+  /** Records that another episode has replaced this one. The new episode's evidence also shows the end of this one. */
+  recordReplacement(active: ActiveEpisode, next: ActiveEpisode): void {
+    const { recorder } = this.options
+    const { number } = active
+    this.active.delete(number)
+    recorder.recordFault(this.episode(number).fault, 'invoke', { phase: 'heal', episode: number })
+    const summary = `replaced by #${next.number + 1}: ${next.evidence.summary}`
+    this.recordEnd(active, next.startedAt, next.startedAt, { held: true, summary })
+  }
+
+  /** Records an episode that never started, with the reason. */
+  recordSkipped(number: number, reason: string): void {
+    const planned = this.episode(number)
+    const { fault, plan } = planned
+    this.options.recorder.recordFault(fault, 'info', {
+      phase: 'skipped',
+      episode: number,
+      planned: plan,
+      reason,
+    })
+    this.results.set(number, { episode: number, fault, planned, skipped: reason })
+  }
+
+  /** Names an episode for messages, as in `fault kill #2 (NAME)`. Episodes are numbered from 1. */
+  formatName(number: number): string {
+    const { fault, name } = this.episode(number)
+    return `fault ${fault} #${number + 1}${name === undefined ? '' : ` (${name})`}`
+  }
+
+  /** Records the end of an episode. `begun` and `undone` are the start and end of its heal; ns on the clock. */
+  private recordEnd(
+    active: ActiveEpisode,
+    begun: number,
+    undone: number,
+    evidence: Evidence,
+  ): void {
+    const { clock, recorder, faults } = this.options
+    const { number, startedAt, injection = NO_INJECTION, installMs, event } = active
+    const { targets, done } = injection
+    const planned = this.episode(number)
+    const { fault } = planned
+    const healMs = toMs(undone - begun)
+    const observeMs = toMs(Math.max(0, clock.now() - undone))
+    recorder.recordFault(
+      fault,
+      evidence.held ? 'ok' : 'fail',
+      { phase: 'healed', episode: number, healMs, observeMs, evidence },
+      evidence.held ? undefined : 'did not heal',
+    )
+    // Round both times separately, so that the end of one episode is not after the start of the next.
+    const at = roundSeconds((startedAt - this.start) / 1e9)
+    this.results.set(number, {
+      episode: number,
+      fault,
+      planned,
+      at,
+      for: roundSeconds(roundSeconds((begun - this.start) / 1e9) - at),
+      plan: resolvePlan(fillEventNodes(planned.plan, event ?? {}), injection, faults.get(fault)!),
+      ...defined({ event }),
+      targets: [...targets],
+      done,
+      installMs,
+      evidence: active.evidence,
+      healMs,
+      healEvidence: evidence,
+    })
+  }
+
+  private findPatienceMs(number: number): number {
+    if (!this.options.isImpatient) return EVIDENCE_MS
+    const { for: length, lasts = length } = this.episode(number)
+    return Math.min(EVIDENCE_MS, Math.max(MIN_EVIDENCE_MS, 1000 * lasts))
+  }
+
+  /** Polls until the evidence holds or time runs out. The timeout restarts as long as `isPrevented` returns true. */
+  private async pollEvidence(
+    ask: () => Promise<Evidence>,
+    ms: number,
+    isPrevented = () => false,
+  ): Promise<Evidence> {
+    const { clock } = this.options
+    let deadline = clock.now() + milliseconds(ms)
+    for (;;) {
+      const evidence = await withFaultDeadline(clock, 'evidence', ask)
+      if (isPrevented()) deadline = clock.now() + milliseconds(ms)
+      if (evidence.held || clock.now() > deadline) return evidence
+      await sleep(clock, milliseconds(POLL_MS))
+    }
+  }
+
+  private episode(number: number): PlannedEpisode {
+    return this.options.schedule.episodes[number]!
+  }
+}
+
+/**
+ * Adds the choices made at injection, such as the target nodes, to a plan. Returns the original plan if the result would be
+ * invalid.
+ */
+const resolvePlan = (plan: Json, { targets, done }: Injection, fault: Fault): Json => {
+  if (!isObject(plan)) return plan
+  const known = { ...(targets.length > 0 ? { targets } : {}), ...(isObject(done) ? done : {}) }
+  const filled = Object.fromEntries(
+    Object.entries(plan).map(([field, value]) => [
+      field,
+      known[field as keyof typeof known] ?? value,
+    ]),
+  )
+  const parsed = fault.schema.safeParse(filled)
+  return parsed.success ? parsed.data : plan
+}
+
+const isObject = (value: Json): value is { readonly [field: string]: Json } =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+const toMs = (ns: number): number => Math.round(ns / 1e5) / 10
+
+/** Heals every fault on a cluster, whether it was injected or not. @throws the first failure, after trying all */
+export const healAll = async (
+  faults: ReadonlyMap<string, Fault>,
+  cluster: Cluster,
+  clock: Clock,
+): Promise<void> => {
+  const results = await Promise.allSettled(
+    [...faults].map(([name, fault]) =>
+      withFaultDeadline(
+        clock,
+        'heal',
+        () => fault.heal(cluster),
+        fault.deadlineMs?.(cluster),
+      ).catch((error: unknown) => {
+        throw new EnvironmentError(
+          `fault ${name} did not heal: ${messageOf(error)}`,
+          'fault-not-healed',
+        )
+      }),
+    ),
+  )
+  const failed = results.find((result) => result.status === 'rejected')
+  if (failed) throw failed.reason
+}

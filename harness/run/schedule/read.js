@@ -1,0 +1,49 @@
+/**
+ * Reads a schedule from a file: handwritten, a finding's `plan.json`, a run's `run.json` (as planned) or its
+ * `executed.json` (as executed, with the actual nodes and times).
+ */
+import { refuseDeepNesting } from '../../../results/formats/rounded-numbers.ts';
+import { readRegularFile } from '../../../results/regular-file.ts';
+import { executedSchedule, schedule, toReplaySchedule, } from '../../../results/schedule.ts';
+import { messageOf, UsageError } from '../../base/errors.ts';
+import { checkSchedule, formatFirstIssue } from './check.ts';
+/** Reads a schedule for a system. @throws UsageError naming the file, the field, what was found and what was expected */
+export const readSchedule = (file, system, context) => {
+    const content = readContent(file);
+    if (content.system !== undefined && content.system !== system)
+        throw new UsageError(`${file}: made for the system ${content.system}, not for ${system}`);
+    return checkSchedule(file, content, context);
+};
+const readContent = (file) => {
+    const found = readJson(file);
+    const wasExecuted = typeof found === 'object' && found !== null && 'executed' in found;
+    if (wasExecuted) {
+        const result = executedSchedule.safeParse(found);
+        if (!result.success)
+            throw new UsageError(`${file}: ${formatFirstIssue(result.error)}`);
+        return toReplaySchedule(result.data);
+    }
+    const isWithin = typeof found === 'object' && found !== null && 'schedule' in found;
+    const result = schedule.safeParse(isWithin ? found.schedule : found);
+    if (!result.success)
+        throw new UsageError(`${file}: ${formatFirstIssue(result.error)}`);
+    const around = isWithin && 'system' in found ? found.system : undefined;
+    return typeof around === 'string' ? { ...result.data, system: around } : result.data;
+};
+/** Reads a JSON file, by default one that the user has named. @throws UsageError naming the file */
+export const readJson = (file, rules = { followsLinks: true }) => {
+    let text;
+    try {
+        text = readRegularFile(file, rules).toString();
+    }
+    catch (error) {
+        throw new UsageError(`${file}: cannot be read: ${messageOf(error)}`);
+    }
+    try {
+        return refuseDeepNesting(JSON.parse(text));
+    }
+    catch (error) {
+        const what = error instanceof SyntaxError ? 'not JSON: ' : '';
+        throw new UsageError(`${file}: ${what}${messageOf(error)}`);
+    }
+};

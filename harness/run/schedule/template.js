@@ -1,0 +1,35 @@
+/**
+ * Named schedules: `--template NAME[:key=value,…]`. A template is data and a pure function. Its schedule is validated
+ * like one from a file.
+ */
+import { requirePlugIn } from '../../base/catalog.ts';
+import { UsageError } from '../../base/errors.ts';
+import { parseOptions } from '../../base/options.ts';
+import { checkSchedule } from './check.ts';
+/** The schedule of a template. @throws UsageError for an unknown template or parameter, or a value out of range */
+export const expandTemplate = (request) => {
+    const { asked, templates, topology, random } = request;
+    const [name = '', ...rest] = asked.split(':');
+    const template = requirePlugIn('template', templates, name);
+    const given = splitParameters(rest.join(':'));
+    const values = parseOptions(template.parameters, given, `--template ${name}:`);
+    checkTopology(name, template, topology);
+    const source = `--template ${asked}`;
+    return checkSchedule(source, template.schedule(values, { topology, random }), request);
+};
+/** Splits `key=value,…`. A key without a value gets an empty text, which no parameter allows. */
+const splitParameters = (text) => {
+    const pairs = text.split(',').filter((pair) => pair !== '');
+    return Object.fromEntries(pairs.map((pair) => {
+        const [key, ...value] = pair.split('=');
+        return [key, value.join('=')];
+    }));
+};
+const checkTopology = (name, { needs }, { members, hasPrimaries, hasMembership }) => {
+    if (members.length < (needs.nodes ?? 1))
+        throw new UsageError(`--template ${name}: needs at least ${needs.nodes} nodes, but the cluster has ${members.length} (--nodes)`);
+    if (needs.primaries === true && !hasPrimaries)
+        throw new UsageError(`--template ${name}: needs a leader, but this system does not report its leader`);
+    if (needs.membership === true && hasMembership !== true)
+        throw new UsageError(`--template ${name}: needs membership changes, which the system does not support at run time`);
+};

@@ -1,0 +1,52 @@
+const isInteger = Number.isSafeInteger;
+const isIntegerOrNull = (value) => value === null || isInteger(value);
+const isList = (value) => Array.isArray(value) && value.every(isInteger);
+const isRecord = (value) => typeof value === 'object' && value !== null && !Array.isArray(value);
+const integerOrNull = { expected: 'an integer or null', fits: isIntegerOrNull };
+const list = { expected: 'a list of integers', fits: isList };
+const listOrNull = { ...list, fits: (value) => value === null || isList(value) };
+const id = {
+    expected: 'a number or a text',
+    fits: (value) => typeof value === 'number' || typeof value === 'string',
+};
+const balances = {
+    expected: 'an integer or null for each account',
+    fits: (value) => isRecord(value) && Object.values(value).every(isIntegerOrNull),
+};
+const twoLists = {
+    expected: 'two lists of integers',
+    fits: (value) => Array.isArray(value) && value.length === 2 && value.every(isList),
+};
+/** Checks the answers to one kind of operation. */
+const answersTo = (f, { expected, fits }) => (call, answer) => call.f !== f || fits(answer) ? undefined : expected;
+/** Checks the value that a read returned, or that a failed compare-and-set observed. */
+const register = ({ f }, answer) => {
+    const seen = f === 'read' ? answer : f === 'cas' && Array.isArray(answer) ? answer[2] : null;
+    return isIntegerOrNull(seen ?? null) ? undefined : integerOrNull.expected;
+};
+/** Checks the answer to a transaction: it must repeat the micro-operations of the call, and each read must have the given shape. */
+const transactionOf = ({ expected, fits }) => (call, answer) => {
+    const steps = call.value;
+    if (!Array.isArray(answer) || answer.length !== steps.length || !answer.every(Array.isArray))
+        return `a list of ${steps.length} steps`;
+    return answer.every((step) => step[0] !== 'r' || fits(step[2] ?? null))
+        ? undefined
+        : `${expected} in each read`;
+};
+export const shapeChecks = {
+    register,
+    'read-write': register,
+    object: register,
+    session: register,
+    set: answersTo('read', list),
+    'removable-set': answersTo('read', list),
+    broadcast: answersTo('read', list),
+    queue: answersTo('dequeue', integerOrNull),
+    id: answersTo('generate', id),
+    bank: answersTo('read', balances),
+    predicate: answersTo('scan', twoLists),
+    watch: answersTo('read', integerOrNull),
+    'multi-register': transactionOf(integerOrNull),
+    'rw-register': transactionOf(integerOrNull),
+    'list-append': transactionOf(listOrNull),
+};

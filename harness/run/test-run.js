@@ -1,0 +1,364 @@
+/**
+ * The phases of a run: start the cluster, run clients and faults in parallel, and end the run (`ending.ts`).
+ * Runs on containers in real time or in a simulation on virtual time.
+ */
+import { placeClient } from '../../results/run-parameters.ts';
+import { listServingNodes, READY_MS, } from '../backends/cluster.ts';
+import { EventStorm } from '../backends/shared/simulated/scheduler.ts';
+import { requirePlugIn } from '../base/catalog.ts';
+import { classifyError } from '../base/classify-error.ts';
+import { milliseconds, withDeadline } from '../base/clock.ts';
+import { BrokenClient, EnvironmentError, FaultWithoutEffect, messageOf } from '../base/errors.ts';
+import { readOwnOptions } from '../base/options.ts';
+import { succeeds } from '../base/promises.ts';
+import { random } from '../base/random.ts';
+import { Recorder } from '../base/recorder.ts';
+import { planWorkload } from '../judge/plan-workload.ts';
+import { AnswerTracker } from './answers.ts';
+import { recordClientReports, runClients } from './clients.ts';
+import { ContactWatch } from './contact-watch.ts';
+import { chooseRecoveryTimeoutMs, RunEnding } from './ending.ts';
+import { Interpreter } from './interpreter.ts';
+import { listRequiredAbilities } from './schedule/generate.ts';
+import { Injector, STOPPED_AT_VIOLATION } from './schedule/injector.ts';
+import { healAll } from './schedule/performer.ts';
+import { Triggers } from './schedule/triggers.ts';
+import { describeClientContext, recordSetup, setUpSystem } from './setup.ts';
+import { shapeChecks } from './shapes.ts';
+import { StallDetector } from './stall.ts';
+import { Suspects } from './suspects.ts';
+import { followNodes, watchClocks, watchLeaders } from './watchers.ts';
+/** The timeout for each step between the last operation and the last heal, ms. */
+const TIDY_UP_MS = 10000;
+export class TestRun {
+    options;
+    /** The run's record. Facts about the cluster are added once the cluster is up. */
+    run;
+    clock;
+    system;
+    workload;
+    faults;
+    plan;
+    recorder;
+    triggers;
+    stall;
+    writeFailure = new AbortController();
+    /** Aborts when the main phase is over. */
+    stopped = new AbortController();
+    answers;
+    suspects;
+    safe;
+    nodeFailure = new AbortController();
+    contact;
+    /** Aborts when the user interrupts the run, a node has failed for good, or contact is lost. */
+    signal;
+    nodeWatch;
+    exits = 0;
+    hasBlamedExit = false;
+    /** The workload's generator as the main phase left it. */
+    rest;
+    closed = false;
+    cluster;
+    /** The main clients, and additional ones for the final reads of nodes without a client. */
+    interpreters = [];
+    injector;
+    setup;
+    keys = new Set();
+    constructor(options) {
+        this.options = options;
+        const { run, catalog, environment, log, onEvent } = options;
+        this.run = run;
+        this.clock = environment.clock;
+        this.system = requirePlugIn('system', catalog.systems, run.system);
+        this.workload = requirePlugIn('workload', catalog.workloads, run.workload);
+        this.faults = new Map(run.schedule.episodes.map(({ fault }) => [
+            fault,
+            requirePlugIn('fault', catalog.faults, fault),
+        ]));
+        this.plan = planWorkload(run, this.workload);
+        this.triggers = new Triggers(run.schedule.episodes);
+        this.stall = new StallDetector(run);
+        this.safe = new Set(this.workload.safe);
+        this.answers = new AnswerTracker(this.safe);
+        this.suspects = run.progress ? undefined : new Suspects(milliseconds(run.operationTimeoutMs));
+        this.contact = new ContactWatch(this.clock, (outage) => this.recorder.recordObservation(outage));
+        this.signal = AbortSignal.any([options.signal, this.nodeFailure.signal, this.contact.lost]);
+        this.recorder = new Recorder({
+            clock: this.clock,
+            log,
+            onEvent: (event) => {
+                onEvent(event);
+                this.triggers.handleEvent(event);
+                this.stall.handleEvent(event);
+                if (event.process === 'nemesis')
+                    return;
+                this.answers.handleEvent(event);
+                this.suspects?.handleEvent(event);
+                this.plan.observe?.(event);
+            },
+            // Without a history there is nothing to check: stop the run, but keep what was written.
+            onWriteError: (error) => this.writeFailure.abort(error),
+        });
+    }
+    /** Executes the run and heals all faults. @param onProblem called with each infrastructure failure */
+    async executeAndHeal(onProblem) {
+        const { environment, overdue } = this.options;
+        const execute = () => (overdue ? Promise.race([this.execute(), overdue]) : this.execute());
+        const finish = async () => this.cluster?.finish?.((one) => this.recorder.recordObservation(one));
+        const reported = new Set();
+        for (const work of [execute, () => this.heal(), finish])
+            try {
+                await environment.drive(this.contact.guard(work));
+            }
+            catch (error) {
+                if (error instanceof EventStorm) {
+                    // A message storm is the system's fault, not the infrastructure's, and would continue during healing.
+                    const { events, withinMs } = error;
+                    this.recorder.recordObservation({ kind: 'storm', events, withinMs });
+                    return;
+                }
+                if (!reported.has(error))
+                    onProblem(classifyError(error, 'infrastructure'));
+                reported.add(error);
+            }
+    }
+    async execute() {
+        const cluster = await this.startCluster();
+        this.nodeWatch = cluster.watchNodes?.((observation) => this.recordMisbehaviour(observation));
+        const watching = new AbortController();
+        const context = { cluster, clock: this.clock, recorder: this.recorder, signal: watching.signal };
+        const needs = Object.values(listRequiredAbilities(this.run.schedule, this.faults)).flat();
+        const watched = Promise.all([
+            this.system.primaries && watchLeaders(context),
+            cluster.clocks && needs.includes('clock') && watchClocks(context),
+        ]);
+        try {
+            await this.runPhases(cluster);
+        }
+        finally {
+            await this.tidyUp('looking for nodes that have ended', () => this.countExits());
+            this.nodeWatch?.stop();
+            watching.abort();
+            await this.tidyUp('the last question for leaders and clocks', () => watched);
+            await this.tidyUp('closing the clients', () => Promise.all(this.interpreters.map((interpreter) => interpreter.close())));
+        }
+    }
+    /** Runs a cleanup step. A hang or an error in it must not prevent the verdict or hide the error that ended the run. */
+    async tidyUp(step, work) {
+        const late = () => new Error(`${step} did not end within ${TIDY_UP_MS / 1000} s`);
+        await withDeadline(this.clock, TIDY_UP_MS, () => succeeds(work()), late).catch((error) => this.warn(messageOf(error)));
+    }
+    async runPhases(cluster) {
+        try {
+            await this.runMainPhase(cluster);
+        }
+        catch (error) {
+            // The fault may have failed because the cluster is dead. Run the final phase, which reports that as a violation.
+            const mustExamine = error instanceof FaultWithoutEffect || (await this.mayBeDueToExit(error));
+            if (mustExamine && !this.signal.aborted)
+                await this.createEnding(cluster).run();
+            await this.blameOrThrow(error);
+            return;
+        }
+        if (!this.signal.aborted)
+            await this.createEnding(cluster).run([...this.keys]);
+    }
+    async mayBeDueToExit(error) {
+        if (!(error instanceof EnvironmentError) || error instanceof BrokenClient)
+            return false;
+        return (await this.countExits().catch(() => 0)) > 0;
+    }
+    /** Rethrows the error unless a node's exit may have caused it, as when a crash loop makes healing fail. Checkers judge exits. */
+    async blameOrThrow(error) {
+        if (!(await this.mayBeDueToExit(error)))
+            throw error;
+        if (this.hasBlamedExit)
+            return;
+        this.hasBlamedExit = true;
+        this.warn(messageOf(error));
+    }
+    async startCluster() {
+        const { run, options, clock, system } = this;
+        const begun = clock.now();
+        this.cluster = await options.environment.up({
+            runId: run.id,
+            systemName: run.system,
+            system,
+            nodes: run.nodes,
+            options: readOwnOptions(system, run.options),
+            needs: listRequiredAbilities(run.schedule, this.faults),
+            hasAssertions: run.assertions === 'on',
+            progress: options.printLine,
+            signal: options.signal,
+            version: run.systemVersion,
+            ...(run.image === undefined ? {} : { image: run.image }),
+        });
+        this.contact.begin(this.cluster.contact);
+        await this.cluster.awaitReady(system.readyMs ?? READY_MS, this.signal);
+        this.setup = await setUpSystem(this.cluster, system, run, this.workload.client, this.signal);
+        options.printLine(`cluster ready in ${((clock.now() - begun) / 1e9).toFixed(1)} s`);
+        // Reset the clock to zero, so that times in the history do not depend on how long the images took to build.
+        const origin = options.environment.restart?.();
+        this.run = {
+            ...run,
+            ...(origin === undefined ? {} : { clockOrigin: origin.toISOString() }),
+            environment: { ...run.environment, ...this.cluster.facts },
+        };
+        options.onReady(this.run);
+        return this.cluster;
+    }
+    /** Runs clients and faults in parallel until the time limit or until a fault fails. */
+    async runMainPhase(cluster) {
+        const { run, clock, recorder, faults, stopped } = this;
+        const signal = AbortSignal.any([this.signal, stopped.signal, this.writeFailure.signal]);
+        recorder.recordObservation({ kind: 'phase', phase: 'main' });
+        recordSetup(recorder, this.setup);
+        const interpreter = this.startClients(cluster, run.concurrency);
+        const unfollow = await followNodes(cluster, run.schedule, this.triggers);
+        const injector = new Injector({
+            schedule: run.schedule,
+            faults,
+            cluster,
+            clock,
+            recorder,
+            triggers: this.triggers,
+            random: random(run.seed).fork('nemesis'),
+            lenientFaults: run.lenientFaults,
+            isInexact: run.cluster === 'docker',
+            isImpatient: run.cluster === 'sim' && run.lenientFaults,
+            repairMs: this.system.needsOperator && (this.system.readyMs ?? READY_MS),
+        });
+        this.injector = injector;
+        const results = await Promise.allSettled([
+            runClients({ run, plan: this.plan, clock, interpreter, injector, signal })
+                .then((rest) => {
+                this.rest = rest;
+            })
+                .finally(() => stopped.abort()),
+            injector.run(signal).catch((error) => {
+                stopped.abort();
+                throw error;
+            }),
+        ]);
+        unfollow();
+        if (cluster.countMessages !== undefined)
+            recorder.recordObservation(cluster.countMessages());
+        const failed = results.find((result) => result.status === 'rejected');
+        if (failed)
+            throw failed.reason;
+        this.writeFailure.signal.throwIfAborted();
+    }
+    /** Ends the main phase now, as its time limit would. */
+    stopEarly(anomaly) {
+        if (this.stopped.signal.aborted)
+            return;
+        this.recorder.recordObservation({ kind: 'stopped', anomaly });
+        this.stopped.abort(STOPPED_AT_VIOLATION);
+    }
+    createEnding(cluster) {
+        const { run, plan, recorder, answers, stall, safe, signal, rest } = this;
+        return new RunEnding({
+            run,
+            plan,
+            cluster,
+            recorder,
+            answers,
+            stall,
+            suspects: this.suspects,
+            safe,
+            signal,
+            environment: this.options.environment,
+            timeoutMs: chooseRecoveryTimeoutMs(run, this.system.readyMs ?? READY_MS),
+            interpreter: this.interpreters[0],
+            generators: rest === undefined ? [plan.generator] : [rest, plan.generator],
+            heal: () => this.heal(),
+            countExits: () => this.countExits(),
+            reachEachNode: () => this.reachEachNode(cluster),
+        });
+    }
+    /** Returns an interpreter with a client on every serving node. Creates a new one if some nodes have no client yet. */
+    reachEachNode(cluster) {
+        const serving = listServingNodes(cluster).length;
+        const isEnough = this.run.placement === 'spread' && this.run.concurrency >= serving;
+        return isEnough ? this.interpreters[0] : this.startClients(cluster, serving, 'spread');
+    }
+    recordMisbehaviour(observation) {
+        // Ignore exits after contact is lost: Docker stops the nodes when it shuts down, and the system is not to blame.
+        if (this.contact.lost.aborted)
+            return;
+        this.recorder.recordObservation(observation);
+        const { kind } = observation;
+        if (kind === 'exit')
+            this.exits++;
+        // This is already a violation, so end the run. A restarted program would lack its state and add misleading anomalies.
+        if (kind === 'protocol-error' || 'isNeverIntended' in observation)
+            this.nodeFailure.abort();
+    }
+    async countExits() {
+        await this.nodeWatch?.flush?.();
+        return this.exits;
+    }
+    startClients(cluster, threads, placement = this.run.placement) {
+        const { run, workload, clock, recorder, plan } = this;
+        const serving = listServingNodes(cluster);
+        const nodeOf = (thread) => serving[placeClient(thread, placement, serving.length)];
+        // The cast is safe because the client is looked up by the workload's data type.
+        const open = (cluster.clients ?? this.system.clients)[workload.client];
+        const shared = describeClientContext(cluster, this.system, run, this.setup);
+        const fresh = Math.max(0, ...this.interpreters.map(({ freshProcess }) => freshProcess));
+        const interpreter = new Interpreter({
+            threads,
+            firstProcess: Math.ceil(fresh / threads) * threads,
+            clock,
+            open: (thread, session) => {
+                const opening = open({ ...shared, session, node: nodeOf(thread) });
+                return plan.guard && run.schedule.calls ? opening.then(plan.guard) : opening;
+            },
+            nodeOf: (thread) => nodeOf(thread).name,
+            safe: this.safe,
+            // Answers are validated only for built-in workloads. A user's workload may use other values with the same data type.
+            checkShape: workload.origin === undefined ? shapeChecks[workload.client] : undefined,
+            ...recordClientReports(recorder),
+            timeoutMs: run.operationTimeoutMs,
+            record: (event) => {
+                if (event.key !== undefined)
+                    this.keys.add(event.key);
+                return recorder.record(event);
+            },
+        });
+        this.interpreters.push(interpreter);
+        return interpreter;
+    }
+    /** Heals all faults once more. It is cheap, and necessary if the run failed halfway. */
+    async heal() {
+        if (this.cluster !== undefined)
+            await healAll(this.faults, this.cluster, this.clock).catch((error) => this.blameOrThrow(error));
+    }
+    /** Records a warning in the history, so that later checks see it. If the history is closed, only prints it. */
+    warn(message) {
+        if (this.closed)
+            this.options.printLine(message);
+        else
+            this.recorder.recordObservation({ kind: 'warning', message });
+    }
+    close() {
+        this.closed = true;
+        this.contact.end();
+        this.recorder.close();
+    }
+    /** The executed schedule, in the format of `--plan`. */
+    executedSchedule() {
+        const { id, system, seed, timeLimitS } = this.run;
+        const executed = [...(this.injector?.executedEpisodes() ?? [])];
+        return { version: 1, run: id, system, seed, timeLimitS, executed };
+    }
+    async saveLogs(folder) {
+        await this.cluster?.saveLogs(folder);
+    }
+    async keepCluster() {
+        return this.cluster?.keep?.();
+    }
+    async removeCluster() {
+        await this.cluster?.down();
+    }
+}

@@ -1,0 +1,63 @@
+import { milliseconds, sleep } from '../base/clock.ts';
+import { EnvironmentError } from '../base/errors.ts';
+import { waitsFor } from './schedule/triggers.ts';
+/** Interval for asking the system for its leader; ms. */
+const LEADERS_MS = 250;
+/** Interval for reading the nodes' clocks in a run that skews them; ms. */
+const CLOCKS_MS = 1000;
+/** Passes the nodes' output and messages to the triggers that wait for them. @returns a function that stops it */
+export const followNodes = async ({ logs, messageEvents }, schedule, triggers) => {
+    const stops = [];
+    if (waitsFor(schedule, 'send', 'receive')) {
+        if (messageEvents === undefined)
+            throw new EnvironmentError('triggers on messages need --cluster sim or --program; elsewhere, use a trigger on a log line or the fault crash-at-call');
+        const all = schedule.episodes.flatMap(({ when, until, aim }) => [when, until, aim]);
+        if (!messageEvents.seesWrites && all.some((one) => one && 'unsynced' in one))
+            throw new EnvironmentError('triggers with "unsynced" need --cluster sim; for a program, use the fault crash-at-call');
+        stops.push(messageEvents.follow((event) => triggers.handleMessage(event)));
+    }
+    if (waitsFor(schedule, 'log')) {
+        if (logs === undefined)
+            throw new EnvironmentError('triggers on log lines do not work on this kind of cluster');
+        stops.push(await logs.follow((line) => triggers.handleLine(line)));
+    }
+    return () => {
+        for (const stop of stops)
+            stop();
+    };
+};
+/** Records every change of leader. */
+export const watchLeaders = async (context) => {
+    const { cluster, clock, recorder, signal } = context;
+    let known = '';
+    while (!signal.aborted) {
+        const primaries = (await cluster.primaries().catch(() => [])).toSorted();
+        if (signal.aborted)
+            return;
+        if (primaries.join() !== known)
+            recorder.recordObservation({ kind: 'primaries', primaries });
+        known = primaries.join();
+        await sleep(clock, milliseconds(LEADERS_MS), signal);
+    }
+};
+/** Records the nodes' clock offsets. */
+export const watchClocks = async (context) => {
+    const { cluster, clock, recorder, signal } = context;
+    const names = cluster.nodes.map(({ name }) => name);
+    while (!signal.aborted) {
+        const offsets = await measureClockOffsets(cluster, names).catch(() => ({}));
+        if (signal.aborted)
+            return;
+        recorder.recordObservation({ kind: 'clock', offsets });
+        await sleep(clock, milliseconds(CLOCKS_MS), signal);
+    }
+};
+/** Returns one offset per node, in ms: that of the process whose clock is furthest from the host's. */
+const measureClockOffsets = async (cluster, nodes) => {
+    const readings = await cluster.clocks.read(nodes);
+    const furthest = (read) => read.reduce((worst, { offsetMs }) => (Math.abs(offsetMs) > Math.abs(worst) ? offsetMs : worst), 0);
+    return Object.fromEntries(nodes.flatMap((node) => {
+        const read = readings[node];
+        return read.length === 0 ? [] : [[node, Math.round(furthest(read) * 1000) / 1000]];
+    }));
+};

@@ -1,0 +1,139 @@
+/** The builds that `schism bisect` compares: releases, images, or commits. */
+import { randomInt } from 'node:crypto'
+import { realpathSync } from 'node:fs'
+import { isAbsolute } from 'node:path'
+import { defined } from '../../../results/defined.ts'
+import type { Reason } from '../../../results/outcome.ts'
+import { isInside, relativePath } from '../../../results/platform.ts'
+import type { RunSpec } from '../../../results/run.ts'
+import { MAX_SEED } from '../../../results/run-parameters.ts'
+import { mapPaths } from '../../../results/user-system.ts'
+import { compareVersions, findVersion, listSystemVersions } from '../../backends/shared/versions.ts'
+import { UsageError } from '../../base/errors.ts'
+import { git } from '../../executor/checkout.ts'
+import { describeResult, type Executor, type Job } from '../../executor/executor.ts'
+import { measureReproduction, reproduces, withSeeds } from '../../executor/reproduction.ts'
+import type { System } from '../../plugin/system.ts'
+import type { BisectOptions } from './bisect.ts'
+
+export interface Build {
+  readonly name: string
+  readonly version?: string
+  readonly image?: string
+  readonly commit?: string
+}
+
+/**
+ * Lists the released versions to compare.
+ * @param asked `OLD..NEW` or a list of versions; by default, all versions up to `newest`
+ * @throws UsageError for an unknown version
+ */
+export const listVersions = (
+  asked: string | undefined,
+  system: System,
+  newest = system.version,
+): readonly Build[] => {
+  const all = listSystemVersions(system)
+  const [from, to] = (asked ?? `..${newest}`).split('..') as [string, string?]
+  const isWithin = (one: string): boolean =>
+    (from === '' || compareVersions(findVersion(system, from), one) <= 0) &&
+    (!to || compareVersions(one, findVersion(system, to)) <= 0)
+  const versions =
+    to === undefined ? from.split(',').map((one) => findVersion(system, one)) : all.filter(isWithin)
+  return versions.map((version) => ({ name: version, version }))
+}
+
+/** Lists the commits of the range `OLD..NEW`, including both ends and following first parents. @throws UsageError */
+export const listCommits = async (
+  range: string,
+  { system, userSystem }: RunSpec,
+): Promise<readonly Build[]> => {
+  const [, from, to] = /^([^-.][^\s]*?)\.\.([^-.]\S*)?$/.exec(range) ?? []
+  if (from === undefined)
+    throw new UsageError(`--commits ${range}: expected OLD..NEW, such as v1.0..main`)
+  if (userSystem === undefined)
+    throw new UsageError(
+      `--commits: ${system} comes with schism, not from this repository; use --versions or --images`,
+    )
+  const format = '--format=%H %h %s'
+  const first = await git('log', '-1', format, from, '--')
+  const rest = await git(
+    'log',
+    '--first-parent',
+    '--reverse',
+    format,
+    `${from}..${to ?? 'HEAD'}`,
+    '--',
+  )
+  return [first, ...rest.split('\n').filter(Boolean)].map((line) => {
+    const [commit, ...description] = line.split(' ')
+    return { name: description.join(' '), commit: commit! }
+  })
+}
+
+export interface BuildOptions {
+  /** The run that shows the anomaly. */
+  readonly spec: RunSpec
+  readonly anomaly: string
+  /** The shell command that builds a commit. */
+  readonly build: string | undefined
+  readonly executor: Executor
+  readonly printLine: (line: string) => void
+  readonly signal: AbortSignal
+}
+
+/** Creates the `measure` function for `bisect`. That function throws the signal's reason after an abort. */
+export const measureBuilds =
+  (options: BuildOptions): BisectOptions<Build>['measure'] =>
+  async (build, isEnough) => {
+    const { executor, anomaly, printLine, signal } = options
+    let reason: Reason | undefined
+    const share = await measureReproduction({
+      executor,
+      jobs: withSeeds(await makeJob(build, options), Number.POSITIVE_INFINITY),
+      anomaly,
+      isEnough,
+      signal,
+      onResult: (result) => {
+        const isShown = reproduces(result.verdict, anomaly)
+        if (isShown !== undefined)
+          return printLine(`${build.name}: ${isShown ? '' : 'no '}${anomaly}`)
+        const { outcome, reasons } = result.verdict
+        const code = outcome === 'violation' ? 'undecided' : reasons[0]!.code
+        reason = { code, message: describeResult(result) }
+        printLine(`${build.name}: ${reason.message}`)
+      },
+    })
+    signal.throwIfAborted()
+    return { ...share, reason }
+  }
+
+const makeJob = async ({ version, image, commit }: Build, options: BuildOptions): Promise<Job> => {
+  // Use a random seed: the finding's own seed is more likely to reproduce it, and would inflate the measured rate.
+  const spec = { ...options.spec, seed: randomInt(MAX_SEED) }
+  const keep = 'unless-valid'
+  if (commit !== undefined)
+    return {
+      spec: await withRelativePaths(spec),
+      keep,
+      commit: { hash: commit, ...defined({ build: options.build }) },
+    }
+  const { systemVersion: _, image: __, ...plain } = spec
+  return { spec: { ...plain, ...defined({ image, systemVersion: version }) }, keep }
+}
+
+/** Makes paths into the user's repository relative, so that they resolve inside the checkout of the tested commit. */
+const withRelativePaths = async (spec: RunSpec): Promise<RunSpec> => {
+  const root = await git('rev-parse', '--show-toplevel')
+  const move = (word: string): string =>
+    isAbsolute(word) && isInside(root, word) ? `./${relativePath(realpathSync('.'), word)}` : word
+  const { userSystem, workloadFile, plugIns } = spec
+  return {
+    ...spec,
+    ...defined({
+      userSystem: userSystem && mapPaths(userSystem, move),
+      workloadFile: workloadFile && move(workloadFile),
+      plugIns: plugIns?.map(move),
+    }),
+  }
+}

@@ -1,0 +1,203 @@
+/** Random fault schedules in which several faults are aimed at the same node or quorum. */
+import { minorityOf, retarget } from '../../run/schedule/targets.ts';
+import { roundSeconds } from '../../run/schedule/times.ts';
+/** The range of fault and pause lengths in a simulated storm (many short, overlapping faults), s. Lengths are log-uniform. */
+export const STORM_DURATIONS_S = { from: 0.03, to: 2.5 };
+const STALL = 'disk-stall';
+const POWER_FAILURE = 'lose-unsynced';
+/** Builds a schedule from episodes that target chosen nodes. */
+class ScheduleBuilder {
+    request;
+    chance;
+    episodes = [];
+    /** Faults that stop nodes. */
+    stopFaults;
+    /** Faults that leave a node running, in groups: link faults, disk faults, and clock or resource faults. */
+    degradingFaults;
+    constructor(request, chance) {
+        this.request = request;
+        this.chance = chance;
+        const { faults } = request;
+        const namesOf = (...wanted) => [...faults].flatMap(([name, { acts = 'node' }]) => wanted.includes(name === STALL ? 'disk' : acts) ? [name] : []);
+        this.stopFaults = namesOf('node');
+        const groups = [namesOf('links'), namesOf('disk'), namesOf('clock', 'resources')];
+        this.degradingFaults = groups.filter(({ length }) => length > 0);
+    }
+    /**
+     * Adds a fault that leaves the node running, and returns the node faults that may follow it. After a disk fault it prefers
+     * a power failure, which loses much data only while the disk is slow.
+     */
+    addDegradingFault(from, lengthS, victims) {
+        if (this.degradingFaults.length === 0)
+            return this.stopFaults;
+        const group = this.chance.pick(this.degradingFaults);
+        this.add(group, from, lengthS, victims, true);
+        const takesData = group.includes(STALL) && this.stopFaults.includes(POWER_FAILURE);
+        return takesData && this.chance.int(1, 3) > 1 ? [POWER_FAILURE] : this.stopFaults;
+    }
+    /** Draws a log-uniform duration, s. The range is given for simulations, and is scaled for other backends. */
+    drawS({ from, to }) {
+        const { stormS = STORM_DURATIONS_S } = this.request;
+        const [least, most] = [Math.max(from, stormS.from), (to * stormS.to) / STORM_DURATIONS_S.to];
+        return least * (most / least) ** this.chance.float();
+    }
+    /** Adds a fault with this plan, unless it would end too late or the same fault is active then. */
+    addPlanned(fault, from, lengthS, plan) {
+        const [at, length] = [roundSeconds(from), roundSeconds(lengthS)];
+        const isActive = this.episodes.some((one) => one.fault === fault && one.at < at + length && at < one.at + one.for);
+        if (at + length > this.request.timeLimitS || isActive)
+            return;
+        this.episodes.push({ at, for: length, fault, plan });
+    }
+    /** Adds one of these faults with a random plan. */
+    add(some, from, lengthS, victims, isEven = this.request.areFaultsEven) {
+        const { faults, topology } = this.request;
+        if (some.length === 0)
+            return;
+        const weightOf = (name) => (isEven ? 1 : (faults.get(name).weight ?? 1));
+        const fault = this.chance.pick(some.flatMap((name) => Array(weightOf(name)).fill(name)));
+        const { plan, refuses, needs } = faults.get(fault);
+        // Choose among the fault's first few plans, which are the most typical.
+        const nth = this.chance.int(0, 5);
+        const drawn = plan(topology, this.chance.fork(`${fault}/${this.episodes.length}`), nth);
+        // File damage is permanent: if it moved from node to node, it would reach a majority.
+        const aimed = needs.includes('files') ? drawn : retarget(drawn, victims);
+        const isPossible = refuses?.(aimed, topology) === undefined;
+        this.addPlanned(fault, from, lengthS, isPossible ? aimed : drawn);
+    }
+    get schedule() {
+        return { episodes: this.episodes.toSorted((a, b) => a.at - b.at) };
+    }
+}
+/**
+ * Durations for `generateStrikeSchedule` in the simulation, s: the link, disk or clock fault, each node stop, and the gaps between
+ * them.
+ */
+const DEGRADED_S = { from: 0.2, to: 2 };
+const STOP_S = { from: 0.03, to: 0.6 };
+const GAP_S = { from: 0.03, to: 1 };
+const MAX_STOPS = 3;
+/**
+ * Strikes one node after another. The node gets a link, disk or clock fault, and during it or soon after, one to three
+ * faults stop a node, usually the same one. For example, n2 loses packets and is then killed.
+ *
+ * Many bugs appear only if a node fails while it is ahead of the others or behind them.
+ */
+export const generateStrikeSchedule = (request) => {
+    const { topology, timeLimitS, random } = request;
+    const chance = random.fork('strikes');
+    const builder = new ScheduleBuilder(request, chance);
+    const drawNode = () => [chance.pick(topology.members).name];
+    const drawVictim = () => topology.hasPrimaries && chance.int(0, 1) === 0 ? 'primary' : drawNode();
+    for (let at = builder.drawS(GAP_S); at < timeLimitS; at += builder.drawS(GAP_S)) {
+        const victim = drawVictim();
+        const degradedS = builder.drawS(DEGRADED_S);
+        const stopFaults = builder.addDegradingFault(at, degradedS, victim);
+        let next = at + builder.drawS(GAP_S);
+        for (let blow = chance.int(1, MAX_STOPS); blow > 0; blow--) {
+            const stopS = builder.drawS(STOP_S);
+            builder.add(stopFaults, next, stopS, chance.int(1, 3) === 1 ? drawNode() : victim);
+            next += stopS + builder.drawS(GAP_S);
+        }
+        at = Math.max(at + degradedS, next);
+    }
+    return builder.schedule;
+};
+/**
+ * Durations for `generateRelaySchedule` in the simulation, s: how long a minority is unavailable, and how near its return another node
+ * stops.
+ */
+const UNAVAILABLE_S = { from: 0.1, to: 2 };
+const AROUND_S = 0.3;
+/** Plans for faults that make nodes unavailable without destroying their data. */
+const UNAVAILABLE_PLANS = {
+    partition: (targets) => ({ shape: 'isolate', targets }),
+    pause: (targets) => ({ targets }),
+    kill: (targets) => ({ targets }),
+};
+/**
+ * Tests quorum intersection. A minority is unavailable while the others carry on. Then it returns and another minority
+ * becomes unavailable, and at about that moment a node in both quorums often stops.
+ *
+ * For example, n1 is isolated while n2 and n3 acknowledge a write. Then n1 returns, n3 is isolated, and n2 loses power. If
+ * n2 had not synced the write, the new quorum of n1 and n2 does not have it.
+ */
+export const generateRelaySchedule = (request) => {
+    const { faults, topology, timeLimitS, random } = request;
+    const chance = random.fork('relays');
+    const builder = new ScheduleBuilder(request, chance);
+    const ways = Object.keys(UNAVAILABLE_PLANS).filter((name) => faults.has(name));
+    const names = drawReplicas(topology, chance);
+    let away = [];
+    for (let at = builder.drawS(GAP_S); at < timeLimitS;) {
+        const present = chance.shuffle(names.filter((name) => !away.includes(name)));
+        away = present.splice(0, chance.int(1, Math.max(1, minorityOf(names.length))));
+        const awayS = builder.drawS(UNAVAILABLE_S);
+        if (ways.length > 0 && away.length > 0) {
+            const way = chance.pick(ways);
+            builder.addPlanned(way, at, awayS, UNAVAILABLE_PLANS[way](away));
+        }
+        const isPrimary = topology.hasPrimaries && chance.int(0, 1) === 0;
+        const crossing = isPrimary ? 'primary' : [present[0] ?? away[0] ?? names[0]];
+        const change = at + awayS;
+        // Half of the time, add a link or disk fault, so that the node has unreplicated or unsynced writes when it stops.
+        const isDegraded = chance.int(0, 1) === 0;
+        const stopFaults = isDegraded
+            ? builder.addDegradingFault(at, awayS + AROUND_S, crossing)
+            : builder.stopFaults;
+        const around = Math.max(0, change + AROUND_S * (2 * chance.float() - 1));
+        if (chance.int(1, 3) > 1)
+            builder.add(stopFaults, around, builder.drawS(STOP_S), crossing);
+        at += awayS + (chance.int(0, 1) === 0 ? 0 : builder.drawS(GAP_S));
+    }
+    return builder.schedule;
+};
+/** How long `generateFlickerSchedule` keeps a node's links down, and then up, in the simulation; s. */
+const FLICKER_S = { from: 0.03, to: 0.15 };
+const MAX_FLICKERS = 4;
+/**
+ * Tests retransmission and the handling of gaps. A node's links fail a few times, too briefly for a timeout, so some of its
+ * messages are lost while later ones arrive. Often the node then stops before it can resend them. In some rounds all nodes
+ * restart first, so that the links fail while they reconnect.
+ */
+export const generateFlickerSchedule = (request) => {
+    const { faults, topology, timeLimitS, random } = request;
+    const chance = random.fork('flickers');
+    const builder = new ScheduleBuilder(request, chance);
+    const addFlicker = (at, lengthS, targets) => {
+        if (faults.has('loss') && chance.int(0, 1) === 0)
+            builder.addPlanned('loss', at, lengthS, { links: { of: targets }, percent: 60 });
+        else if (faults.has('partition'))
+            builder.addPlanned('partition', at, lengthS, {
+                shape: chance.pick(['mute', 'isolate']),
+                targets,
+            });
+    };
+    for (let at = builder.drawS(GAP_S); at < timeLimitS; at += builder.drawS(GAP_S)) {
+        const isPrimary = topology.hasPrimaries && chance.int(1, 3) > 1;
+        const victim = isPrimary ? 'primary' : [chance.pick(topology.members).name];
+        if (!isPrimary && chance.int(0, 1) === 0) {
+            const downS = builder.drawS(STOP_S);
+            builder.add(builder.stopFaults, at, downS, 'all');
+            at += downS;
+        }
+        for (let left = chance.int(1, MAX_FLICKERS); left > 0; left--) {
+            const lengthS = builder.drawS(FLICKER_S);
+            addFlicker(at, lengthS, victim);
+            at += lengthS + builder.drawS(FLICKER_S) * (left > 1 ? 1 : chance.float() / 4);
+        }
+        if (chance.int(0, 1) === 0)
+            continue;
+        const stopS = builder.drawS(STOP_S);
+        builder.add(builder.stopFaults, at, stopS, victim);
+        at += stopS;
+    }
+    return builder.schedule;
+};
+/** Chooses the nodes to treat as replicas: all nodes, or those of one role that has at least three. */
+const drawReplicas = ({ members }, chance) => {
+    const roles = [...new Set(members.map(({ role }) => role))];
+    const groups = roles.map((role) => members.filter((member) => member.role === role));
+    const large = groups.filter(({ length }) => length > 2);
+    return chance.pick([members, ...large]).map(({ name }) => name);
+};

@@ -1,0 +1,147 @@
+/** What the runs of a hunt have covered: workloads, faults and situations. */
+import { type Outcome, outcomes } from '../../../results/outcome.ts'
+import { pluralize, printableLine } from '../../../results/report/text.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import { describeResult, type RunResult } from '../../executor/executor.ts'
+import type { Activity } from '../../judge/activity.ts'
+import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
+import { describeOutcomes } from './search.ts'
+
+/** A summary of one run, small enough for a hunt to keep thousands. */
+export interface RunSummary
+  extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
+    Omit<Activity, 'situations' | 'assertions' | 'calls' | 'reactions' | 'episodeTimes'> {
+  readonly outcome: Outcome
+  /** The simulated duration in seconds. Absent for a run in real time or in the virtual machine. */
+  readonly simulatedS?: number
+  /** The violation, or why there is no verdict. */
+  readonly says?: string
+}
+
+export class Coverage {
+  readonly runs: RunSummary[] = []
+  /** The distinct situations seen so far. A situation is a message type together with the faults that were active. */
+  readonly situations = new Set<string>()
+  /** The number of runs that reached each assertion that the system has declared. */
+  readonly assertions = new Map<string, number>()
+  /** The number of the last run that reached a new situation. */
+  lastNew = 0
+  /** The time until the end of the last run, ms. */
+  tookMs = 0
+
+  add({ seed, workload, nodes }: RunRecord, result: RunResult, tookMs: number): void {
+    const { verdict, simulatedS, activity = NO_ACTIVITY } = result
+    const {
+      situations,
+      assertions = [],
+      calls: _,
+      reactions: __,
+      episodeTimes: ___,
+      ...numbers
+    } = activity
+    const { outcome } = verdict
+    this.runs.push({
+      seed,
+      workload,
+      nodes,
+      outcome,
+      ...numbers,
+      ...(simulatedS !== undefined && { simulatedS }),
+      ...(outcome !== 'valid' && { says: describeResult(result) }),
+    })
+    for (const { message, isReached } of assertions)
+      this.assertions.set(message, (this.assertions.get(message) ?? 0) + Number(isReached))
+    const before = this.situations.size
+    for (const situation of situations) this.situations.add(situation)
+    if (this.situations.size > before) this.lastNew = this.runs.length
+    this.tookMs = tookMs
+  }
+}
+
+const NO_ACTIVITY: Activity = { operations: 0, faults: {}, together: {}, situations: [], calls: [] }
+
+/** Formats the totals of a hunt in one line. */
+export const describeCounts = ({ runs, tookMs }: Coverage): string => {
+  const counts = Object.fromEntries(
+    outcomes.map((wanted) => [wanted, runs.filter(({ outcome }) => outcome === wanted).length]),
+  ) as Record<Outcome, number>
+  const simulatedS = runs.reduce((sum, run) => sum + (run.simulatedS ?? 0), 0)
+  const aMinute = (runs.length / Math.max(1, tookMs)) * 60_000
+  const rate = aMinute < 10 ? aMinute.toFixed(1) : Math.round(aMinute)
+  const simulated =
+    simulatedS === 0
+      ? ''
+      : `, ${Math.round(simulatedS)} simulated seconds (${Math.round((simulatedS * 1000) / tookMs)} times real time)`
+  return `${pluralize(runs.length, 'run')} (${rate} a minute)${simulated}: ${describeOutcomes(counts)}`
+}
+
+/** Describes the coverage of the runs. */
+export const describeCoverage = (coverage: Coverage): readonly string[] => {
+  const { runs, situations, lastNew } = coverage
+  const faults = sumCounts(runs.map((run) => run.faults))
+  const pairs = sumCounts(runs.map((run) => run.together))
+  const kinds = new Set([...situations].map(parseMessageKind))
+  const operations = runs.reduce((sum, run) => sum + run.operations, 0)
+  const reported = runs.flatMap(({ leaderChanges }) => leaderChanges ?? [])
+  const changes = reported.length === 0 ? 'unknown' : reported.reduce((sum, n) => sum + n, 0)
+  const isSimulated = runs.some(({ simulatedS }) => simulatedS !== undefined)
+  const more = pairs.length > PAIRS ? ` and ${pairs.length - PAIRS} more pairs` : ''
+  return [
+    `coverage: ${operations} operations, leader changes: ${changes}`,
+    `workloads: ${formatCounts(sumCounts(runs.map(({ workload }) => ({ [workload]: 1 }))))}`,
+    ...(faults.length === 0 ? [] : [`faults: ${formatCounts(faults)}`]),
+    ...(pairs.length === 0
+      ? []
+      : [`overlapping faults: ${formatCounts(pairs.slice(0, PAIRS))}${more}`]),
+    `situations: ${situations.size} (combinations of ${kinds.size} ${isSimulated ? 'message types' : 'outcomes'} and the active faults); ` +
+      `last new one in run ${lastNew} of ${runs.length}`,
+    ...describeAssertions(coverage),
+  ]
+}
+
+/** An assertion that no run reached marks a weak spot of the test, not a bug, so it does not affect the outcome. */
+const describeAssertions = ({ assertions }: Coverage): readonly string[] => {
+  if (assertions.size === 0) return []
+  const missed = [...assertions].flatMap(([message, runs]) => (runs === 0 ? [message] : []))
+  return [
+    `assertions: ${assertions.size - missed.length} of ${assertions.size} reached`,
+    ...missed.toSorted().map((message) => `  never reached: ${printableLine(message, 200)}`),
+  ]
+}
+
+/** Maximum number of fault pairs to list. */
+const PAIRS = 8
+
+type Counts = Readonly<Record<string, number>>
+
+/** Sums the counts by name, largest first. */
+const sumCounts = (some: readonly Counts[]): readonly (readonly [string, number])[] => {
+  const sums = new Map<string, number>()
+  for (const counts of some)
+    for (const [name, times] of Object.entries(counts))
+      sums.set(name, (sums.get(name) ?? 0) + times)
+  return [...sums].toSorted(([, a], [, b]) => b - a)
+}
+
+const formatCounts = (counts: readonly (readonly [string, number])[]): string =>
+  counts.map(([name, times]) => `${name} ${times}`).join(', ')
+
+/** Builds the `coverage` field of a hunt's `--json` output. */
+export const coverageToJson = ({ runs, situations, assertions, lastNew }: Coverage): object => {
+  const messages: Record<string, Set<string>> = {}
+  for (const situation of situations) {
+    messages[parseMessageKind(situation)] ??= new Set()
+    for (const fault of parseActiveFaults(situation))
+      messages[parseMessageKind(situation)]!.add(fault)
+  }
+  return {
+    situations: situations.size,
+    lastNew,
+    assertions: Object.fromEntries(assertions),
+    faults: Object.fromEntries(sumCounts(runs.map((run) => run.faults))),
+    together: Object.fromEntries(sumCounts(runs.map((run) => run.together))),
+    messages: Object.fromEntries(
+      Object.entries(messages).map(([kind, faults]) => [kind, [...faults].toSorted()]),
+    ),
+  }
+}

@@ -1,0 +1,243 @@
+/**
+ * A hunt is a run specification with some fields left open. This file draws them from a seed: nodes, clients, rate,
+ * workload, options and faults. The same hunt and seed always give the same run.
+ */
+import fc from 'fast-check';
+import { formatOption } from '../../../checkers/core/options.ts';
+import { MAX_SEED } from '../../../results/run-parameters.ts';
+import { testsProgram } from '../../../results/user-system.ts';
+import { simAbilities } from '../../backends/sim/sim.ts';
+import { requirePlugIn } from '../../base/catalog.ts';
+import { UsageError } from '../../base/errors.ts';
+import { readOwnOptions } from '../../base/options.ts';
+import { random } from '../../base/random.ts';
+import { backends } from '../../run/backends.ts';
+import { findClaim, findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts';
+import { planRun, SIMULATED_PROGRESS_MS } from '../../run/plan.ts';
+import { hasPossiblePlan, listRequiredAbilities } from '../../run/schedule/generate.ts';
+import { buildTopology } from '../../run/schedule/topology.ts';
+import { generateEventSchedule } from './event-schedules.ts';
+import { generateProgramSchedule, scaleProgramFaultDurations } from './program-schedules.ts';
+import { generateHuntSchedule, listPossibleTemplates, withoutConflicts, } from './schedules.ts';
+import { isAtLeast } from './version.ts';
+const MAX_FAULTS = 4;
+/** The share of overlapping schedules that also get faults aimed at messages, in the simulation and for programs on virtual time. */
+const AIMED_SHARE = 0.5;
+const SMALLER = 3;
+/** Operations per second of smaller runs. */
+const LOW_RATE = 30;
+/** Operation timeout, ms. An operation that takes longer is indeterminate. */
+const OPERATION_TIMEOUT_MS = 2000;
+/**
+ * The range of fault lengths for storms in containers, s. Faults are longer because real systems take seconds to elect a
+ * leader.
+ */
+const CONTAINER_STORM_S = { from: 0.5, to: 6 };
+/**
+ * The faults that a hunt may draw for a system. Version changes happen only on request, because they would find another
+ * version's bugs. File damage is left out if the system cannot restore the files from another node.
+ */
+export const possibleFaults = ({ abilities: given, nodes }, system, catalog) => {
+    const abilities = new Set(given ?? simAbilities);
+    abilities.delete('versions');
+    if ((nodes ?? system.sizes.default) === 1 || system.spareDisks === 0)
+        abilities.delete('files');
+    return [...catalog.faults].flatMap(([name, { needs }]) => needs.every((need) => abilities.has(need)) && hasAll(system, needs) ? [name] : []);
+};
+const hasAll = (system, needs) => !needs.some((need) => need === 'membership' || need === 'spare') ||
+    system.membership !== undefined;
+/** Whether the user has specified the schedule with a plan, a template or a fault interval, as for a single test. */
+export const hasOwnSchedule = ({ planFile, template, faultIntervalS }) => (planFile ?? template ?? faultIntervalS) !== undefined;
+/** Plans the run of a seed. @throws UsageError if the hunt is impossible */
+export const drawRun = (hunt, seed, catalog) => {
+    const { abilities: _, faults: __, ...given } = hunt;
+    const { faults, rate, ...configuration } = drawConfiguration(hunt, seed, catalog);
+    const { nodes, workload } = configuration;
+    const isMachine = hunt.cluster === 'vm';
+    const chance = random(seed).fork('hunt');
+    const ofOptions = isMachine ? random(Math.ceil(seed / RUNS_PER_SNAPSHOT)) : chance;
+    const options = drawOptions(hunt, workload, ofOptions.fork('options'), catalog);
+    const quietS = hunt.quietTimeS ?? quietTime(hunt, options, workload, catalog);
+    const timeLimitS = hunt.quietTimeS === undefined ? hunt.timeLimitS + quietS : hunt.timeLimitS;
+    const schedule = hasOwnSchedule(hunt)
+        ? { quietTimeS: quietS, faults: hunt.faultIntervalS ? (hunt.faults ?? faults) : [] }
+        : drawFaults({ ...hunt, timeLimitS: timeLimitS - quietS }, { nodes, faults, seed }, catalog);
+    return planRun({
+        ...configuration,
+        rate: Math.min(rate, backends[hunt.cluster].maxRate ?? rate),
+        operationTimeoutMs: OPERATION_TIMEOUT_MS,
+        ...schedule,
+        ...given,
+        ...(isMachine && { machine: { abilities: listAllNeeds(hunt, catalog) } }),
+        seed,
+        options,
+        timeLimitS,
+    }, catalog);
+};
+/**
+ * Generates the fault schedule of one run.
+ * @param faults the faults chosen for this run. Schedules with overlapping faults ignore them unless the user has named
+ * faults
+ */
+const drawFaults = (hunt, { nodes, faults, seed }, catalog) => {
+    if (hunt.timeLimitS <= 0)
+        throw new UsageError(`quiet time ${hunt.quietTimeS} s: must be less than the time limit`);
+    const system = requirePlugIn('system', catalog.systems, hunt.system);
+    const topology = buildTopology(system, nodes, hunt.systemVersion);
+    const chance = random(seed).fork('hunt');
+    // Do not rename the label: existing seeds would then give different runs.
+    const kind = drawScheduleKind(hunt, topology, chance.fork('weather'), catalog);
+    // Overlapping schedules choose their own faults from all possible ones.
+    const overlaps = typeof kind === 'string' && kind !== 'turns';
+    const all = hunt.faults === undefined && overlaps;
+    const possible = (all ? possibleFaults(hunt, system, catalog) : faults)
+        .map((name) => [name, requirePlugIn('fault', catalog.faults, name)])
+        .filter(([, fault]) => hasPossiblePlan(fault, topology));
+    const isReal = hunt.cluster !== 'sim';
+    const isProgram = testsProgram(hunt);
+    const plain = isProgram && drawForProgram(hunt, topology, seed, catalog);
+    if (plain)
+        return { schedule: plain, lenientFaults: true };
+    const request = {
+        kind,
+        faults: new Map(possible),
+        templates: catalog.templates,
+        topology,
+        timeLimitS: hunt.timeLimitS,
+        ...(isReal && {
+            stormS: isProgram ? scaleProgramFaultDurations(hunt.timeLimitS) : CONTAINER_STORM_S,
+        }),
+        areFaultsEven: chance.fork('weights').int(0, 1) === 1,
+        random: random(seed).fork('nemesis'),
+    };
+    const canAim = !isReal || (isProgram && hunt.cluster === 'lockstep');
+    const isAimed = canAim && overlaps && chance.fork('aim').float() < AIMED_SHARE;
+    const drawn = (isAimed && generateEventSchedule(request, !isReal)) || generateHuntSchedule(request);
+    return {
+        schedule: isReal ? fitContainers(drawn, hunt, catalog) : drawn,
+        // Tolerate faults that have no effect, because overlapping faults may cancel each other.
+        lenientFaults: kind !== 'turns' || isReal,
+    };
+};
+const drawForProgram = (hunt, topology, seed, catalog) => {
+    const names = hunt.faults ??
+        possibleFaults(hunt, requirePlugIn('system', catalog.systems, hunt.system), catalog);
+    return generateProgramSchedule({
+        faults: new Map(names.map((name) => [name, requirePlugIn('fault', catalog.faults, name)])),
+        topology,
+        timeLimitS: hunt.timeLimitS,
+        random: random(seed).fork('program'),
+    });
+};
+/** Different options may need a new snapshot, so this many consecutive runs in the virtual machine share their options. */
+const RUNS_PER_SNAPSHOT = 16;
+/**
+ * Lists the abilities that any fault of the hunt needs. The virtual machine prepares all of them, so that runs can share a
+ * snapshot.
+ */
+const listAllNeeds = (hunt, catalog) => (hunt.faults ??
+    possibleFaults(hunt, requirePlugIn('system', catalog.systems, hunt.system), catalog)).flatMap((name) => requirePlugIn('fault', catalog.faults, name).needs);
+/**
+ * Drops episodes that conflict or that this host cannot inject. If it cannot inject one, episodes with triggers are dropped
+ * too, because they may wait for that episode.
+ */
+const fitContainers = (schedule, { abilities = [] }, { faults }) => {
+    const { episodes } = schedule;
+    const isPossible = (episode) => Object.values(listRequiredAbilities({ episodes: [episode] }, faults))
+        .flat()
+        .every((need) => abilities.includes(need));
+    const possible = episodes.every(isPossible)
+        ? episodes
+        : episodes.filter((one) => isPossible(one) && one.when === undefined && one.until === undefined);
+    return { episodes: [...withoutConflicts(possible, faults)] };
+};
+/**
+ * Generates an endless series of shorter runs with fewer operations, which are easier to understand. Two in three keep the
+ * workload and one in three also keeps the options, because the anomaly may depend on them.
+ */
+export const generateSmallerRuns = function* (hunt, { seed: from, workload, options }, catalog) {
+    const { quietTimeS = 0 } = hunt;
+    const timeLimitS = quietTimeS + Math.max(1, (hunt.timeLimitS - quietTimeS) / SMALLER);
+    const similar = [{ workload }, { workload, options: { ...options, ...hunt.options } }, {}];
+    for (let seed = from;; seed = (seed + 1) % MAX_SEED) {
+        const run = drawRun({ ...hunt, ...similar[seed % 3], timeLimitS }, seed, catalog);
+        yield { ...run, rate: LOW_RATE };
+    }
+};
+const drawConfiguration = (hunt, seed, catalog) => {
+    const system = requirePlugIn('system', catalog.systems, hunt.system);
+    const supported = hunt.workload === undefined ? supportedWorkloads(system, catalog, hunt) : [];
+    const workloads = supported.length > 0
+        ? supported
+        : [hunt.workload ?? findDefaultWorkload(hunt.system, system, catalog, hunt)];
+    const faults = hunt.faults ?? possibleFaults(hunt, system, catalog);
+    // Only simulations vary the cluster size. Large real clusters start slowly, and a compose file fixes the size.
+    const usual = hunt.cluster === 'sim' ? system.sizes.allowed : [system.sizes.default];
+    const sizes = hunt.nodes === undefined ? usual : [hunt.nodes];
+    const configuration = fc.record({
+        nodes: fc.constantFrom(...sizes.filter((size) => size > 1 || sizes.length === 1)),
+        concurrency: fc.integer({ min: 3, max: 12 }),
+        // High rates are rare, because such runs take ten times as long and seldom find more bugs.
+        rate: fc.constantFrom(20, 20, 50, 50, 50, 100, 100, 100, 100, 300),
+        // Concurrent requests to one node find different bugs than concurrent requests to different nodes.
+        placement: fc.constantFrom('spread', 'spread', 'pairs', 'together'),
+        workload: fc.constantFrom(...workloads),
+        faults: faults.length === 0
+            ? fc.constant([])
+            : fc.uniqueArray(fc.constantFrom(...faults), { minLength: 1, maxLength: MAX_FAULTS }),
+    });
+    const drawn = fc.sample(configuration, { seed, numRuns: 1 })[0];
+    if (!testsProgram(hunt))
+        return drawn;
+    // Put a client on every node. A split brain is visible only with clients on both sides, and a program gets too few runs to
+    // rely on luck.
+    return { ...drawn, placement: 'spread', concurrency: Math.max(drawn.concurrency, drawn.nodes) };
+};
+/** The user's options, and random values for the others that a hunt varies. */
+export const drawOptions = (hunt, workload, chance, catalog) => {
+    const system = requirePlugIn('system', catalog.systems, hunt.system);
+    const chosen = requirePlugIn('workload', catalog.workloads, workload);
+    const known = { ...chosen.options, ...system.options };
+    const drawn = Object.entries(known).flatMap(([name, option]) => {
+        if (option.drawn === undefined || !isAtLeast(hunt, option.drawnSince, catalog))
+            return [];
+        return [
+            [name, formatOption(option, chance.fork(name).pick(option.drawn))],
+        ];
+    });
+    const options = { ...Object.fromEntries(drawn), ...hunt.options };
+    // Planning the run reports a workload for which the system has no client.
+    if (chosen.drawOptions === undefined || !(chosen.client in system.clients))
+        return options;
+    const claim = findClaim(system, chosen, { ...hunt, options });
+    return { ...options, ...chosen.drawOptions(claim, chance.fork('workload')), ...hunt.options };
+};
+/** The relative weight of each kind of schedule; `template` stands for any template. */
+const SCHEDULE_KINDS = {
+    storm: 2,
+    strikes: 3,
+    relays: 3,
+    flickers: 3,
+    template: 1,
+    turns: 1,
+};
+const drawScheduleKind = (hunt, topology, chance, catalog) => {
+    const kinds = Object.entries(SCHEDULE_KINDS);
+    const kind = chance.pick(kinds.flatMap(([name, count]) => Array(count).fill(name)));
+    if (kind !== 'template')
+        return kind;
+    const system = requirePlugIn('system', catalog.systems, hunt.system);
+    const faults = hunt.faults ?? possibleFaults(hunt, system, catalog);
+    const names = listPossibleTemplates(catalog.templates, faults, topology, chance.fork('usual'));
+    return names.length === 0 ? 'turns' : { template: chance.pick(names) };
+};
+/** Time without faults at the end of each run, s, in which the system must make progress. */
+const quietTime = ({ system, cluster, operationTimeoutMs = OPERATION_TIMEOUT_MS }, options, workload, catalog) => {
+    if (cluster !== 'sim')
+        return OPERATION_TIMEOUT_MS / 1000;
+    const found = requirePlugIn('system', catalog.systems, system);
+    const { client } = requirePlugIn('workload', catalog.workloads, workload);
+    const claim = found.claims(readOwnOptions(found, options))[client];
+    // Add one operation timeout, because a client may still be waiting on a request from before the heal.
+    return ((claim?.progressMs ?? SIMULATED_PROGRESS_MS) + operationTimeoutMs) / 1000;
+};

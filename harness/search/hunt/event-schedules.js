@@ -1,0 +1,86 @@
+import { EVENT_NODE, EVENT_PEER } from '../../run/schedule/aim.ts';
+import { roundSeconds } from '../../run/schedule/times.ts';
+import { generateHuntSchedule } from './schedules.ts';
+const POWER_FAILURE = 'lose-unsynced';
+/** The faults that can be aimed, each as often as it is to be drawn. */
+const AIMED_FAULTS = [
+    ...Array(6).fill(POWER_FAILURE),
+    ...Array(3).fill('partition'),
+    'pause',
+    'kill',
+];
+/** The faults that can take the other end of the message away. Healing a kill would also restart the first node. */
+const PEER_FAULTS = ['pause', 'partition'];
+/** How long an episode waits for its event, s. */
+const WINDOW_S = { from: 1, to: 2.5 };
+/** How long the fault then lasts, s. The peer stays away longer, so that the others must go on without it. */
+const LASTS_S = { [EVENT_NODE]: { from: 0.02, to: 1.2 }, [EVENT_PEER]: { from: 0.4, to: 2 } };
+/** An episode waits for at most this many matching messages. Small numbers are more likely. */
+const MAX_NTH = 8;
+/**
+ * Generates a timed schedule with aimed faults. Undefined if none of the request's faults can be aimed.
+ * @param seesWrites whether the backend knows if a node has unsynced writes
+ */
+export const generateEventSchedule = (request, seesWrites) => {
+    const { faults, topology, timeLimitS } = request;
+    const chance = request.random.fork('events');
+    const possible = AIMED_FAULTS.filter((name) => faults.has(name));
+    if (possible.length === 0 || topology.members.length < 2)
+        return undefined;
+    const fault = chance.pick(possible);
+    const others = PEER_FAULTS.filter((name) => name !== fault && faults.has(name));
+    const peerFault = others.length > 0 && chance.int(1, 3) > 1 ? chance.pick(others) : undefined;
+    // Two episodes of one fault cannot overlap, so the timed schedule does without the aimed faults.
+    const rest = new Map([...faults].filter(([name]) => name !== fault && name !== peerFault));
+    // Relays cause the most elections among nodes whose data differ.
+    const kind = chance.pick([request.kind, 'relays']);
+    const timed = generateHuntSchedule({ ...request, kind, faults: rest }).episodes;
+    // Without a timed fault, a run in which no event happens would have tested nothing.
+    if (timed.length === 0)
+        return undefined;
+    const selector = drawSelector(seesWrites && fault === POWER_FAILURE, chance);
+    const aimed = drawWindows(timed, timeLimitS, chance).flatMap((window) => {
+        const nth = Math.floor(drawLogUniform({ from: 1, to: MAX_NTH + 1 }, chance));
+        const aim = { ...selector, ...(nth > 1 && { nth }) };
+        const hit = (name, target) => ({
+            ...window,
+            aim,
+            lasts: roundSeconds(drawLogUniform(LASTS_S[target], chance)),
+            fault: name,
+            plan: drawPlan(name, target, chance),
+        });
+        return [hit(fault, EVENT_NODE), ...(peerFault ? [hit(peerFault, EVENT_PEER)] : [])];
+    });
+    return { episodes: [...timed, ...aimed].toSorted((a, b) => a.at - b.at) };
+};
+/** A power failure matters only while there are unsynced writes. Any other fault on a common message is like a timed one. */
+const drawSelector = (needsWrites, chance) => {
+    if (!needsWrites)
+        return { on: chance.pick(['send', 'receive']), rare: true };
+    const on = chance.pick(['send', 'receive', 'receive']);
+    return { on, unsynced: true, ...(chance.int(1, 4) > 1 && { rare: true }) };
+};
+/** With `hold`, the message that is under way arrives late. With `mute`, it is lost. */
+const drawPlan = (fault, targets, chance) => fault === 'partition'
+    ? chance.pick([
+        { shape: 'isolate', targets, hold: true },
+        { shape: 'isolate', targets, hold: true },
+        { shape: 'isolate', targets },
+        { shape: chance.pick(['mute', 'deaf']), targets },
+    ])
+    : { targets };
+/** Draws spans of time that do not overlap. Most of them begin when a timed fault begins or ends. */
+const drawWindows = (timed, timeLimitS, chance) => {
+    const edges = timed.flatMap((one) => [one.at, one.at + one.for]).toSorted((a, b) => a - b);
+    const windows = [];
+    for (let free = 0;;) {
+        const edge = chance.int(1, 4) > 1 ? edges.find((time) => time >= free) : undefined;
+        const at = roundSeconds(edge ?? free);
+        const length = roundSeconds(Math.min(drawLogUniform(WINDOW_S, chance), timeLimitS - at));
+        if (length < WINDOW_S.from / 2)
+            return windows;
+        windows.push({ at, for: length });
+        free = at + length;
+    }
+};
+const drawLogUniform = ({ from, to }, chance) => from * (to / from) ** chance.float();

@@ -1,0 +1,284 @@
+/**
+ * Chooses the runs of a hunt of a real system or a program. Each run takes many seconds, so luck is not enough:
+ *
+ * - The first runs try each fault once (`survey.ts`), and take turns with scenarios and with random runs.
+ * - Each run gets the workload and the options that have been tried least (`variety.ts`).
+ * - Scenarios aim at situations that random faults rarely produce (`scenarios.ts`). Later runs also aim at events that earlier
+ *   runs have shown (`event-faults.ts`).
+ * - As in a coverage-guided fuzzer, some runs mutate the schedule of an earlier run that showed something new: an error, a log
+ *   warning or a leader change that had not been seen under that combination of faults.
+ * - Faults get longer if the system is slow to fail over (`failover.ts`).
+ */
+import type { RunRecord } from '../../../results/run.ts'
+import type { PlannedEpisode } from '../../../results/schedule.ts'
+import { testsProgram } from '../../../results/user-system.ts'
+import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
+import { UsageError } from '../../base/errors.ts'
+import { random } from '../../base/random.ts'
+import type { Activity } from '../../judge/activity.ts'
+import type { OptionTexts } from '../../plugin/options.ts'
+import type { Random } from '../../plugin/random.ts'
+import type { System } from '../../plugin/system.ts'
+import { findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
+import { planRun } from '../../run/plan.ts'
+import { hasPossiblePlan } from '../../run/schedule/generate.ts'
+import { roundSeconds } from '../../run/schedule/times.ts'
+import { buildTopology } from '../../run/schedule/topology.ts'
+import { drawOptions, drawRun, type Hunt, possibleFaults } from './draw.ts'
+import { EventFaults } from './event-faults.ts'
+import { FailoverTime, stretchEpisodes } from './failover.ts'
+import { type ScenarioRequest, scenarios } from './scenarios.ts'
+import { withoutConflicts } from './schedules.ts'
+import { FaultSurvey } from './survey.ts'
+import { Variety } from './variety.ts'
+
+/** The kinds of runs after the first ones, in turn. A kind that is not possible gives way to a random run. */
+const TURNS = ['scenario', 'random', 'events', 'scenario', 'random', 'variant'] as const
+
+/** Surveys and scenarios depend on the order of events and not on load, so they use a cheap rate; operations per second. */
+const PLANNED_RATE = 30
+const CLIENTS_PER_NODE = 3
+/** The options of a run are the most novel of this many draws. */
+const OPTION_DRAWS = 16
+
+export class CoverageGuide {
+  /** The runs that reached new coverage. Later runs mutate their schedules. */
+  private readonly parents: RunRecord[] = []
+  private readonly seen = new Set<string>()
+  private readonly failover = new FailoverTime()
+  private readonly survey = new FaultSurvey()
+  private readonly events = new EventFaults()
+  private readonly variety = new Variety()
+  private readonly system: System
+  /** The default workload comes first. */
+  private readonly workloads: readonly string[]
+  private readonly counts = { runs: 0, turns: 0, scenarios: 0 }
+
+  /** @param isTimeLimitOpen whether runs may get longer than `hunt.timeLimitS` */
+  constructor(
+    private readonly hunt: Hunt,
+    private readonly catalog: Catalog,
+    private readonly isTimeLimitOpen = false,
+  ) {
+    this.system = requirePlugIn('system', catalog.systems, hunt.system)
+    const first = hunt.workload ?? findDefaultWorkload(hunt.system, this.system, catalog, hunt)
+    const others = hunt.workload === undefined ? supportedWorkloads(this.system, catalog, hunt) : []
+    this.workloads = [...new Set([first, ...others])]
+  }
+
+  /** Plans the next run. */
+  planNext(seed: number): RunRecord {
+    const run = this.planRun(seed)
+    this.variety.add(run)
+    return run
+  }
+
+  private planRun(seed: number): RunRecord {
+    const { hunt, catalog, counts } = this
+    const isEven = counts.runs++ % 2 === 0
+    // Maelstrom programs need many similar runs (`program-schedules.ts`).
+    if (testsProgram(hunt)) return this.stretch(drawRun(hunt, seed, catalog))
+    // Runs in the virtual machine are too short for a scenario, and share a snapshot only if their size is the same.
+    if (hunt.cluster === 'vm')
+      return (
+        (isEven ? undefined : this.planVariant(seed)) ??
+        drawRun({ ...hunt, workload: this.nextWorkload() }, seed, catalog)
+      )
+    if (this.survey.isOver) return this.planTurn(seed) ?? this.planRandom(seed)
+    const turn = (counts.runs - 1) % 3
+    if (turn === 1) return this.planRandom(seed)
+    return (turn === 0 ? this.planSurvey(seed) : this.planScenario(seed)) ?? this.planRandom(seed)
+  }
+
+  /** Remembers how the system reacted to a run, and the run itself if it showed new situations. */
+  learn(run: RunRecord, activity: Pick<Activity, 'situations'> & Partial<Activity>): void {
+    const fresh = activity.situations.filter((situation) => !this.seen.has(situation))
+    for (const situation of fresh) this.seen.add(situation)
+    if (fresh.length > 0) this.parents.push(run)
+    this.failover.add(activity.reactions?.failoversS ?? [])
+    this.events.learn(run, activity, this.catalog.faults)
+  }
+
+  private planTurn(seed: number): RunRecord | undefined {
+    const turn = TURNS[this.counts.turns++ % TURNS.length]
+    if (turn === 'scenario') return this.planScenario(seed)
+    if (turn === 'events') return this.planEventFaults(seed)
+    return turn === 'variant' ? this.planVariant(seed) : undefined
+  }
+
+  private nextWorkload(): string {
+    return this.variety.chooseWorkload(this.workloads)
+  }
+
+  private chooseOptions(workload: string, seed: number): OptionTexts {
+    const candidates = Array.from({ length: OPTION_DRAWS }, (_, nth) =>
+      drawOptions(this.hunt, workload, random(seed).fork(`options ${nth}`), this.catalog),
+    )
+    return this.variety.chooseOptions(workload, candidates)
+  }
+
+  private planRandom(seed: number): RunRecord {
+    const nodes = this.chooseSize(random(seed).fork('size'))
+    const workload = this.nextWorkload()
+    const options = this.chooseOptions(workload, seed)
+    return this.stretch(drawRun({ ...this.hunt, nodes, workload, options }, seed, this.catalog))
+  }
+
+  private planSurvey(seed: number): RunRecord | undefined {
+    const nodes = this.chooseSize(random(seed).fork('size'))
+    const episodes = this.survey.planNext(this.describeRun(seed, nodes))
+    if (episodes.length === 0) return undefined
+    return this.planWith(episodes, { workload: this.nextWorkload(), nodes, seed })
+  }
+
+  private planScenario(seed: number): RunRecord | undefined {
+    const chance = random(seed).fork('scenario')
+    for (const _ of scenarios) {
+      const scenario = scenarios[this.counts.scenarios++ % scenarios.length]!
+      const nodes = this.chooseSize(chance, scenario.suitsOneNode)
+      const episodes = scenario.generate(this.describeRun(seed, nodes))
+      if (episodes.length === 0) continue
+      const suited = this.workloads.filter((name) =>
+        scenario.dataTypes.includes(this.catalog.workloads.get(name)!.client),
+      )
+      const workload = this.variety.chooseWorkload(suited.length > 0 ? suited : this.workloads)
+      return this.planWith(episodes, { workload, nodes, seed }, scenario.options)
+    }
+    return undefined
+  }
+
+  private planEventFaults(seed: number): RunRecord | undefined {
+    const found = this.events.planNext(({ nodes }) => this.describeRun(seed, nodes))
+    if (found === undefined) return undefined
+    return planRun({ ...found.parent, seed, schedule: { episodes: found.episodes } }, this.catalog)
+  }
+
+  private planVariant(seed: number): RunRecord | undefined {
+    if (this.parents.length === 0) return undefined
+    const parent = random(seed).fork('parent').pick(this.parents)
+    return varyFaults(parent, seed, this.hunt, this.catalog)
+  }
+
+  /** Prefers three nodes: they run fastest, and one more failure already costs them their majority. */
+  private chooseSize(chance: Random, suitsOneNode = false): number {
+    const { nodes, systemVersion = '', image = '' } = this.hunt
+    const { default: usual, allowed } = this.system.sizes
+    // Versions and images can be given by node, and then those nodes must exist.
+    const isFixed = ![3, 5].includes(usual) || `${systemVersion}${image}`.includes('=')
+    if (nodes !== undefined || isFixed) return nodes ?? usual
+    const sizes = suitsOneNode ? [1, 3] : [3, 3, 3, 5]
+    const possible = sizes.filter((size) => allowed.includes(size))
+    return possible.length === 0 ? usual : chance.pick(possible)
+  }
+
+  /** The length of the fault phase, s. */
+  private get faultTimeS(): number {
+    const { timeLimitS, quietTimeS = 0 } = this.hunt
+    return (timeLimitS - quietTimeS) * (this.isTimeLimitOpen ? this.failover.factor : 1)
+  }
+
+  private describeRun(seed: number, nodes: number): ScenarioRequest {
+    const { hunt, system, catalog } = this
+    const topology = buildTopology(system, nodes, hunt.systemVersion)
+    const faults = (hunt.faults ?? possibleFaults({ ...hunt, nodes }, system, catalog))
+      .map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const)
+      .filter(([, fault]) => hasPossiblePlan(fault, topology))
+    return {
+      faults: new Map(faults),
+      abilities: hunt.abilities ?? [],
+      topology,
+      timeLimitS: this.faultTimeS,
+      failoverS: this.failover.seconds,
+      random: random(seed).fork('planned'),
+    }
+  }
+
+  /** Plans a run with these episodes, and with clients on every node unless the user has chosen otherwise. */
+  private planWith(
+    episodes: readonly PlannedEpisode[],
+    { workload, nodes, seed }: Pick<RunRecord, 'workload' | 'nodes' | 'seed'>,
+    preferred: OptionTexts = {},
+  ): RunRecord {
+    const { hunt, catalog } = this
+    const usual = {
+      rate: PLANNED_RATE,
+      placement: 'spread',
+      concurrency: Math.min(5, Math.max(3, nodes)) * CLIENTS_PER_NODE,
+    } as const
+    const known = requirePlugIn('workload', catalog.workloads, workload).options ?? {}
+    const offered = Object.entries(preferred).filter(([name]) => name in known)
+    const options = {
+      ...this.chooseOptions(workload, seed),
+      ...Object.fromEntries(offered),
+      ...hunt.options,
+    }
+    const run = drawRun({ ...usual, ...hunt, workload, nodes, options }, seed, catalog)
+    return this.replaceEpisodes(run, episodes)
+  }
+
+  private stretch(run: RunRecord): RunRecord {
+    const { factor } = this.failover
+    if (factor === 1) return run
+    return this.replaceEpisodes(
+      run,
+      stretchEpisodes(run.schedule.episodes, factor, this.faultTimeS),
+    )
+  }
+
+  /** Gives a run from `drawRun` other episodes, and the time limit that they were planned for. */
+  private replaceEpisodes(run: RunRecord, episodes: readonly PlannedEpisode[]): RunRecord {
+    const { timeLimitS: asked, quietTimeS = 0 } = this.hunt
+    const timeLimitS = run.timeLimitS + this.faultTimeS - (asked - quietTimeS)
+    return planRun({ ...run, timeLimitS, schedule: { episodes: [...episodes] } }, this.catalog)
+  }
+}
+
+/** How many mutations of a schedule to try, because the cluster may reject some of them. */
+const MAX_ATTEMPTS = 5
+
+/** The same run with slightly different faults; undefined if no variant is possible. */
+const varyFaults = (
+  parent: RunRecord,
+  seed: number,
+  hunt: Hunt,
+  catalog: Catalog,
+): RunRecord | undefined => {
+  const { workload, nodes, schedule } = parent
+  const other = drawRun({ ...hunt, workload, nodes }, seed, catalog)
+  for (let draw = 1; draw <= MAX_ATTEMPTS; draw++) {
+    const chance = random(seed).fork(`variant ${draw}`)
+    const mixed = mixEpisodes(schedule.episodes, other.schedule.episodes, chance)
+    const episodes = withoutConflicts(mixed, catalog.faults)
+    try {
+      return planRun({ ...parent, seed, schedule: { episodes: [...episodes] } }, catalog)
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error
+    }
+  }
+  return undefined
+}
+
+/** Longest time by which a varied episode starts earlier or later, s. */
+const SHIFT_S = 1
+
+/** A schedule with at most this many episodes gains one; in a longer schedule, one is replaced. */
+const FEW_EPISODES = 2
+
+/** Moves the episodes, and adds or replaces one. */
+const mixEpisodes = (
+  own: readonly PlannedEpisode[],
+  others: readonly PlannedEpisode[],
+  chance: Random,
+): readonly PlannedEpisode[] => {
+  const added = chance.shuffle(others.filter(isTimed)).slice(0, 1)
+  // With triggers, only append episodes, because a trigger may refer to another episode by its index.
+  if (!own.every(isTimed)) return [...own, ...added]
+  const moved = own.map((episode) => {
+    const shift = SHIFT_S * (2 * chance.float() - 1)
+    return { ...episode, at: roundSeconds(Math.max(0, episode.at! + shift)) }
+  })
+  if (moved.length > FEW_EPISODES) moved.splice(chance.int(0, moved.length - 1), 1)
+  return [...added, ...moved]
+}
+
+const isTimed = ({ at, until }: PlannedEpisode): boolean => at !== undefined && until === undefined

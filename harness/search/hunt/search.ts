@@ -1,0 +1,143 @@
+/**
+ * The search loop that hunts and campaigns share: a chooser plans runs, the executor runs several at a time, and the results
+ * are counted until the time or run budget is used up.
+ */
+import { hasReason, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
+import { pluralize } from '../../../results/report/text.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import type { ClusterName } from '../../../results/run-parameters.ts'
+import { monotonicMs } from '../../base/clock.ts'
+import { runConcurrently } from '../../base/promises.ts'
+import {
+  describeResult,
+  describeRun,
+  type Executor,
+  makeSearchJob,
+  type RunResult,
+} from '../../executor/executor.ts'
+import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
+import { backends } from '../../run/backends.ts'
+
+/** Plans the runs of a search: `choosers.ts`, `seed-chooser.ts`. */
+export interface RunChooser {
+  next(): RunRecord
+  /** Called with the result of each run that `next` has planned. */
+  learn(run: RunRecord, result: RunResult): void | Promise<void>
+}
+
+export interface SearchOptions {
+  readonly executor: Pick<Executor, 'run' | 'backlog'>
+  readonly cluster: ClusterName
+  /** The faults that the user has named. If one of them never takes effect, the search is inconclusive. */
+  readonly hunt?: { readonly faults?: readonly string[] }
+  /** No run starts after this time, ms. */
+  readonly budgetMs: number
+  /** The maximum number of runs that the chooser plans. */
+  readonly maxRuns: number
+  readonly printLine: (line: string) => void
+  readonly signal: AbortSignal
+}
+
+/** Work that shares the loop with new runs, such as the repetitions of a campaign's findings. */
+export interface InterleavedWork {
+  /** Starts one task; undefined if there is none, or if a new run should go first. */
+  start(hasRunsLeft: boolean): Promise<void> | undefined
+  /** The number of tasks that are waiting, and so do not use a core. */
+  countWaiting(): number
+}
+
+/** The search stops after this many errors in a row, because the next run would probably fail too. */
+const MAX_ERRORS = 3
+
+/** Each run draws only some of the named faults. After this many runs, every one of them must have taken effect. */
+const RUNS_FOR_ALL_FAULTS = 50
+
+export class Search {
+  /** Counts the outcomes of all runs, including repetitions of findings. */
+  readonly tally = new OutcomeTally()
+  private readonly begunMs = monotonicMs()
+  private readonly effectiveFaults = new Set<string>()
+  private started = 0
+  private errors = 0
+  private isStopped = false
+
+  constructor(private readonly options: SearchOptions) {}
+
+  get tookMs(): number {
+    return monotonicMs() - this.begunMs
+  }
+
+  get leftMs(): number {
+    return this.options.budgetMs - this.tookMs
+  }
+
+  /** Executes the chooser's runs until the budget is used up. Errors from `chooser` and `other` propagate. */
+  async run(chooser: RunChooser, other?: InterleavedWork): Promise<void> {
+    const { executor, cluster, maxRuns, signal } = this.options
+    await runConcurrently(
+      () => executor.backlog(cluster) + (other?.countWaiting() ?? 0),
+      () => {
+        if (this.isStopped || this.leftMs <= 0 || signal.aborted) return undefined
+        const hasRunsLeft = this.started < maxRuns
+        return other?.start(hasRunsLeft) ?? (hasRunsLeft ? this.runNext(chooser) : undefined)
+      },
+    )
+  }
+
+  /** Starts no more runs. */
+  stop(): void {
+    this.isStopped = true
+  }
+
+  /** Executes one run and counts its outcome. Undefined if it did not take place, or was interrupted without a violation. */
+  async execute(run: RunRecord): Promise<RunResult | undefined> {
+    const { executor, printLine, signal } = this.options
+    const isSlow = !backends[run.cluster].isInMemory
+    const name = `seed ${run.seed}`
+    if (isSlow) printLine(`${name}: ${describeRun(run)}`)
+    const result = await executor.run(makeSearchJob(run), signal)
+    const { verdict } = result
+    if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
+    this.tally.add(verdict, name)
+    for (const fault of Object.keys(result.activity?.faults ?? {})) this.effectiveFaults.add(fault)
+    if (isSlow) printLine(`${name}: ${describeOutcome(result)}`)
+    this.errors = verdict.outcome === 'error' ? this.errors + 1 : 0
+    if (this.errors === MAX_ERRORS) {
+      printLine(`${MAX_ERRORS} runs in a row have failed; stopping`)
+      this.stop()
+    }
+    return result
+  }
+
+  /** Computes the outcome of the search. @param more additional reasons that make the outcome not valid */
+  conclude(more: readonly Reason[], expect: string | undefined): CombinedConclusion {
+    const interruption = this.options.signal.aborted ? [INTERRUPTION] : []
+    return this.tally.conclude([...interruption, ...more, ...this.findIdleFaults()], expect)
+  }
+
+  private findIdleFaults(): readonly Reason[] {
+    const { runs, counts } = this.tally
+    const idle = this.options.hunt?.faults?.filter((name) => !this.effectiveFaults.has(name)) ?? []
+    if (idle.length === 0 || counts.valid === 0 || counts.violation > 0) return []
+    if (this.effectiveFaults.size > 0 && runs < RUNS_FOR_ALL_FAULTS) return []
+    const message = `${idle.join(', ')} took effect in none of ${pluralize(runs, 'run')}; try more runs, longer runs or more nodes`
+    return [{ code: 'fault-without-effect', message }]
+  }
+
+  private async runNext(chooser: RunChooser): Promise<void> {
+    this.started++
+    const run = chooser.next()
+    const result = await this.execute(run)
+    if (result !== undefined) await chooser.learn(run, result)
+  }
+}
+
+const describeOutcome = (result: RunResult): string => {
+  const { outcome, anomalies } = result.verdict
+  const why = outcome === 'valid' ? '' : ` (${anomalies[0]?.type ?? describeResult(result)})`
+  return `${outcome}${why} after ${Math.round(result.tookMs / 1000)} s`
+}
+
+/** Formats outcome counts, such as `7 valid, 1 violation, 0 unknown, 0 errors`. */
+export const describeOutcomes = (counts: Omit<OutcomeTally['counts'], 'interrupted'>): string =>
+  `${counts.valid} valid, ${pluralize(counts.violation, 'violation')}, ${counts.unknown} unknown, ${pluralize(counts.error, 'error')}`

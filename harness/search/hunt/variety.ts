@@ -1,0 +1,52 @@
+/**
+ * Spreads the few runs of a hunt of a real system over its workloads and options. Random draws would need many runs to try a given
+ * workload with a given option, or two options together. This is greedy pairwise testing (Cohen et al., AETG, 1997).
+ */
+import type { OptionTexts } from '../../plugin/options.ts'
+
+interface Choice {
+  readonly workload: string
+  readonly options: OptionTexts
+}
+
+export class Variety {
+  /** The number of runs with each workload, and with each pair of values. */
+  private readonly runs = new Map<string, number>()
+
+  /** Returns the workload with the fewest runs; of several, the first. */
+  chooseWorkload(workloads: readonly string[]): string {
+    return findLeast(workloads, (name) => this.countRuns(name))
+  }
+
+  /** Returns the candidate whose pairs of values have been tried least. */
+  chooseOptions(workload: string, candidates: readonly OptionTexts[]): OptionTexts {
+    const scoreNovelty = (options: OptionTexts): number =>
+      listPairs({ workload, options }).reduce(
+        (sum, pair) => sum + 1 / (1 + this.countRuns(pair)),
+        0,
+      )
+    return findLeast(candidates, (options) => -scoreNovelty(options))
+  }
+
+  /** Counts a planned run. */
+  add(run: Choice): void {
+    for (const key of [run.workload, ...listPairs(run)]) this.runs.set(key, this.countRuns(key) + 1)
+  }
+
+  private countRuns(key: string): number {
+    return this.runs.get(key) ?? 0
+  }
+}
+
+const listPairs = ({ workload, options }: Choice): readonly string[] => {
+  const values = [
+    workload,
+    ...Object.entries(options)
+      .map((option) => option.join('='))
+      .toSorted(),
+  ]
+  return values.flatMap((one, place) => values.slice(place + 1).map((other) => `${one} ${other}`))
+}
+
+const findLeast = <T>(items: readonly T[], measure: (item: T) => number): T =>
+  items.reduce((least, item) => (measure(item) < measure(least) ? item : least))

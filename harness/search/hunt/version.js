@@ -1,0 +1,13 @@
+import { readVersions } from '../../backends/shared/versions.ts';
+import { requirePlugIn } from '../../base/catalog.ts';
+/** Whether every node starts with this version or a later one. The version in a user's image is unknown, so it does not count. */
+export const isAtLeast = (hunt, oldest, catalog) => {
+    if (oldest === undefined)
+        return true;
+    if (hunt.image !== undefined)
+        return false;
+    const system = requirePlugIn('system', catalog.systems, hunt.system);
+    const members = system.members(hunt.nodes ?? system.sizes.default);
+    const versionOf = readVersions(system, members, hunt.systemVersion);
+    return members.every(({ name }) => versionOf(name).localeCompare(oldest, 'en', { numeric: true }) >= 0);
+};

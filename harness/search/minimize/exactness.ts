@@ -1,0 +1,43 @@
+/**
+ * Checks that a finding on virtual time replays exactly. The supervisor runs programs that it has never seen, and any of them
+ * may read something that it does not control.
+ */
+import { listErrorReasons } from '../../../results/outcome.ts'
+import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
+import { describeDivergence } from './divergence.ts'
+import { compareTraces } from './traces.ts'
+import type { Violation } from './violation.ts'
+
+export interface Exactness {
+  /** Absent if an interrupt prevented the check. */
+  readonly isExact?: boolean
+  /** The line for the report. */
+  readonly message: string
+}
+
+/** Replays a violation twice, with traces. */
+export const checkExactness = async (
+  violation: Violation,
+  executor: Pick<Executor, 'run'>,
+  signal: AbortSignal,
+): Promise<Exactness> => {
+  const replay = () => executor.run({ spec: violation.run, keep: 'always', isTraced: true }, signal)
+  const replays = await Promise.all([replay(), replay()])
+  if (signal.aborted) return { message: 'not checked whether it replays exactly: interrupted' }
+  const difference = findDifference(violation, replays)
+  return difference === undefined
+    ? { isExact: true, message: 'exact: 2 of 2 replays gave the same history, byte for byte' }
+    : { isExact: false, message: `not exact: ${difference}` }
+}
+
+const findDifference = (
+  { run, result }: Violation,
+  replays: readonly RunResult[],
+): string | undefined => {
+  const failed = replays.find(({ folder, verdict }) => !folder || listErrorReasons(verdict)[0])
+  if (failed !== undefined) return `a replay failed: ${describeResult(failed)}`
+  return (
+    compareTraces(replays.map(({ folder }) => folder!)) ??
+    replays.flatMap((one) => describeDivergence(run, result.folder!, one) ?? [])[0]
+  )
+}

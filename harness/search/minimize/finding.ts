@@ -1,0 +1,142 @@
+/** Stores a minimized run as a finding: a folder from which the run can be replayed. */
+
+import { cpSync, mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import {
+  type FindingPlan,
+  findingFiles,
+  findingSpec,
+  type HuntRecord,
+} from '../../../results/finding.ts'
+import { formatReplayCommand } from '../../../results/replay-command.ts'
+import type { FoundAnomaly, RunRecord, VerdictRecord } from '../../../results/run.ts'
+import {
+  files,
+  withFileError,
+  writeAtomically,
+  writeRun,
+  writeVerdict,
+} from '../../../results/store.ts'
+import { computeDigest } from '../../backends/lockstep/servers/cache.ts'
+import { EnvironmentError } from '../../base/errors.ts'
+import { version } from '../../base/version.ts'
+import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
+import { measureRunSize } from './size.ts'
+import type { Violation } from './violation.ts'
+
+/** The runs and the time, ms, that a search needed to find a violation. */
+export interface SearchEffort {
+  readonly runs: number
+  readonly tookMs: number
+}
+
+/** A minimized run in the store. */
+export interface Finding
+  extends Required<Pick<RunResult, 'run' | 'verdict' | 'folder' | 'report'>> {
+  readonly plan: FindingPlan
+  readonly record: HuntRecord
+  /** The path of the copy in the findings folder, if there is one. */
+  readonly savedTo?: string
+}
+
+interface StoreOptions {
+  readonly executor: Executor
+  readonly effort: SearchEffort
+  readonly findings?: string | undefined
+}
+
+/**
+ * Writes the finding into its run's folder, and copies it to the findings folder, if any. An in-memory run has no files, so
+ * it is executed again, even after an interrupt.
+ * @throws StoreError, EnvironmentError if it cannot be stored
+ */
+export const storeFinding = async (
+  { first, smallest, shrinkMs }: { first: Violation; smallest: Violation; shrinkMs: number },
+  { executor, effort, findings }: StoreOptions,
+): Promise<Finding> => {
+  const result =
+    smallest.result.folder === undefined
+      ? await executor.run({ spec: smallest.run, keep: 'always' }, new AbortController().signal)
+      : smallest.result
+  const { run, verdict, folder, report } = result
+  if (!run || !folder || !report || verdict.outcome !== 'violation')
+    throw new EnvironmentError(`the minimized run could not be stored: ${describeResult(result)}`)
+  const plan = makeFinding(run, smallest.anomaly, verdict)
+  const record: HuntRecord = {
+    version: 1,
+    runs: effort.runs,
+    seed: first.run.seed,
+    huntS: Math.round(effort.tookMs / 100) / 10,
+    shrinkS: Math.round(shrinkMs / 100) / 10,
+    runsAMinute: Math.round((effort.runs / Math.max(1, effort.tookMs)) * 60_000),
+    before: measureRunSize(first),
+    after: measureRunSize(smallest),
+  }
+  writeAtomically(folder, findingFiles.plan, formatPlan(plan))
+  writeAtomically(folder, findingFiles.hunt, `${JSON.stringify(record, null, 2)}\n`)
+  const finding = { run, verdict, folder, report, plan, record }
+  if (findings === undefined) return finding
+  const savedTo = join(findings, plan.system, nameFinding(plan))
+  copyFinding(finding, savedTo)
+  return { ...finding, savedTo }
+}
+
+/** Creates the plan that replays a run. */
+export const makeFinding = (
+  run: RunRecord,
+  { checker, type, summary }: FoundAnomaly,
+  { anomalies }: VerdictRecord,
+): FindingPlan => {
+  const others = [...new Set(anomalies.map((one) => one.type))].filter((one) => one !== type)
+  const { schedule, ...spec } = findingSpec.parse(run)
+  const violates = { model: run.claim.model, checker, anomaly: type, summary }
+  return {
+    version: 1,
+    schism: version,
+    ...spec,
+    violates: { ...violates, ...(others.length > 0 && { others }) },
+    schedule,
+  }
+}
+
+/** Whether the finding is from a build with a seeded bug, and not from a correct build that was fixed later. */
+export const hasSeededBug = ({ options }: FindingPlan): boolean =>
+  options.bug !== undefined && options.bug !== 'none'
+
+/**
+ * The folder name of a finding: the seeded bug, or its workload, anomaly and seed. In the virtual machine many plans share a
+ * seed, so the name ends with a digest of the plan.
+ */
+export const nameFinding = (plan: FindingPlan): string => {
+  const name = `${plan.workload}-${plan.violates.anomaly}-${plan.seed}`
+  if (plan.machine)
+    return `${name}-${computeDigest(JSON.stringify([plan.options, plan.schedule])).slice(0, 4)}`
+  return hasSeededBug(plan) ? plan.options.bug! : name
+}
+
+/** Formats JSON with one episode or call per line, so that it is easy to read and edit. */
+export const formatPlan = ({ schedule, ...around }: FindingPlan): string => {
+  const lists = Object.entries(schedule).map(([name, value]) =>
+    Array.isArray(value) && value.length > 0
+      ? `    "${name}": [\n${value.map((one) => `      ${JSON.stringify(one)}`).join(',\n')}\n    ]`
+      : `    "${name}": ${JSON.stringify(value)}`,
+  )
+  const before = JSON.stringify(around, null, 2).slice(0, -2)
+  return `${before},\n  "schedule": {\n${lists.join(',\n')}\n  }\n}\n`
+}
+
+/** Copies a finding's files from its run's folder, leaving out this host's paths. @throws StoreError */
+export const copyFinding = (
+  { folder, run, verdict }: Pick<Finding, 'folder' | 'run' | 'verdict'>,
+  to: string,
+): void => {
+  withFileError(to, 'cannot be written', () => {
+    mkdirSync(to, { recursive: true })
+    for (const name of [findingFiles.plan, findingFiles.hunt, files.history])
+      cpSync(join(folder, name), join(to, name))
+  })
+  // The values of variables may be secret, and a finding is meant for version control.
+  const { variables: _, ...shared } = run
+  writeRun(to, { ...shared, command: formatReplayCommand(to) })
+  writeVerdict(to, { ...verdict, input: files.history })
+}

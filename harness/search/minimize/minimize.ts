@@ -1,0 +1,223 @@
+/** Minimizes a violation on any backend, and stores the smallest run as a finding. */
+import { existsSync, rmSync } from 'node:fs'
+import { basename, dirname, resolve } from 'node:path'
+import { hasReason, listErrorReasons } from '../../../results/outcome.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import { updateLatestLink } from '../../../results/store.ts'
+import { type ViolationShare, withConfidenceInterval } from '../../../results/violation-share.ts'
+import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
+import { monotonicMs } from '../../base/clock.ts'
+import { UsageError } from '../../base/errors.ts'
+import {
+  describeResult,
+  describeRun,
+  type Executor,
+  type Job,
+  makeSearchJob,
+  type RunResult,
+} from '../../executor/executor.ts'
+import { measureReproduction, repeatJob, reproduces } from '../../executor/reproduction.ts'
+import { backends } from '../../run/backends.ts'
+import { checkSchedule } from '../../run/schedule/check.ts'
+import { buildTopology } from '../../run/schedule/topology.ts'
+import { checkExactness, type Exactness } from './exactness.ts'
+import { type Finding, type SearchEffort, storeFinding } from './finding.ts'
+import { machineStrategy } from './machine-passes.ts'
+import { type CandidateRunner, Minimizer } from './minimizer.ts'
+import { realTimeStrategy } from './real-time-passes.ts'
+import { minimizeSeveralRuns } from './several-runs.ts'
+import { simulationStrategy } from './simulation-passes.ts'
+import { describeSize, measureRunSize } from './size.ts'
+import { findViolation, type Violation } from './violation.ts'
+
+export interface MinimizeOptions {
+  readonly executor: Executor
+  readonly catalog: Catalog
+  /** No run starts after this time, ms. */
+  readonly limitMs: number
+  /** How the violation was found. */
+  readonly effort: SearchEffort
+  /** Other runs that may show the same anomaly and be easier to minimize; may be endless. */
+  readonly similarRuns?: Iterable<RunRecord> | undefined
+  /** A folder of findings to which to add this one. */
+  readonly findings?: string | undefined
+  readonly printLine: (line: string) => void
+  /** Stops the minimizer. The smallest run so far is still stored. */
+  readonly signal: AbortSignal
+}
+
+export interface MinimizedFinding extends Finding {
+  /** The number of candidate runs that were executed. */
+  readonly candidates: number
+  /** For nondeterministic backends: how often the smallest run reproduced the anomaly. */
+  readonly repeated?: ViolationShare
+  /** Under the supervisor: whether replays of the smallest run gave the same bytes. */
+  readonly exactness?: Exactness
+}
+
+/** Time limit for checking a simulated candidate, ms. A candidate that takes longer to check is not simpler. */
+const CANDIDATE_CHECK_MS = 3000
+/** Minimizing stops after this many infrastructure failures in a row, because the next run would probably fail too. */
+const MAX_FAILURES = 3
+/** On a nondeterministic backend, this share of the time is reserved for repeating the smallest run. */
+const REPETITIONS = { runs: 5, share: 0.3 }
+
+/** Minimizes a violation, and stores the smallest run as a finding. @throws StoreError, EnvironmentError if storing fails */
+export const minimize = async (
+  found: Violation,
+  options: MinimizeOptions,
+): Promise<MinimizedFinding> => {
+  const { executor, catalog, limitMs, similarRuns, printLine, signal } = options
+  const { isInMemory, isDeterministic } = backends[found.run.cluster]
+  const begun = monotonicMs()
+  const candidates = new ExecutorCandidateRunner(found.anomaly.type, options)
+  const now = (): number =>
+    signal.aborted || candidates.hasFailed ? Number.POSITIVE_INFINITY : monotonicMs()
+  const slowStrategy = isDeterministic ? machineStrategy : realTimeStrategy
+  const strategy = isInMemory ? simulationStrategy : slowStrategy
+  const system = requirePlugIn('system', catalog.systems, found.run.system)
+  const start = (violation: Violation, until: number) =>
+    new Minimizer(withScheduleOnly(violation), strategy, { system, candidates, now, until })
+  const announce = (violation: Violation): void =>
+    printLine(
+      `seed ${violation.run.seed} shows ${violation.anomaly.type} (${describeSize(measureRunSize(violation))}); minimizing`,
+    )
+  const reducingMs = isDeterministic ? limitMs : limitMs * (1 - REPETITIONS.share)
+  if (!isInMemory) announce(found)
+  const { first, smallest } = isInMemory
+    ? await minimizeSeveralRuns(found, {
+        now,
+        limitMs,
+        shrink: (violation, until) => start(violation, until).run(),
+        findNext: (until) => start(found, until).find(similarRuns ?? []),
+        progress: announce,
+      })
+    : { first: found, smallest: await start(found, begun + reducingMs).run() }
+  const isLate = monotonicMs() >= begun + reducingMs
+  printLine(`minimized to ${describeSize(measureRunSize(smallest))}`)
+  const repeated = isDeterministic
+    ? undefined
+    : await measureReproduction({
+        executor,
+        jobs: repeatJob({ spec: smallest.run, keep: 'never' }, REPETITIONS.runs),
+        anomaly: found.anomaly.type,
+        isEnough: () => now() >= begun + limitMs,
+        signal,
+      })
+  const exactness =
+    found.run.cluster === 'lockstep'
+      ? await checkExactness(smallest, candidates, signal)
+      : undefined
+  candidates.removeFoldersExcept(smallest.result.folder)
+  const shrinkMs = monotonicMs() - begun
+  const finding = await storeFinding({ first, smallest, shrinkMs }, options)
+  if (isLate && !isInMemory)
+    printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
+  return {
+    ...finding,
+    candidates: candidates.count,
+    ...(exactness && { exactness }),
+    ...(repeated?.runs && { repeated: withConfidenceInterval(repeated) }),
+  }
+}
+
+/** Candidates have explicit schedules, so this drops the parameters that generated the original schedule. */
+const withScheduleOnly = (violation: Violation): Violation => {
+  const { template: _, quietTimeS: __, faultIntervalS: ___, ...run } = violation.run
+  return { ...violation, run }
+}
+
+/** Executes the candidates for one anomaly. */
+export class ExecutorCandidateRunner implements CandidateRunner {
+  count = 0
+  last: RunResult | undefined
+  private failures = 0
+  private readonly folders: string[] = []
+
+  constructor(
+    private readonly anomaly: string,
+    private readonly options: Pick<
+      MinimizeOptions,
+      'executor' | 'catalog' | 'printLine' | 'signal'
+    >,
+  ) {}
+
+  get hasFailed(): boolean {
+    return this.failures >= MAX_FAILURES
+  }
+
+  async execute(
+    ...[runs, isEnough, onResult]: Parameters<CandidateRunner['execute']>
+  ): Promise<void> {
+    const { executor, signal } = this.options
+    const { anomaly } = this
+    const jobs = function* (): Generator<Job> {
+      for (const run of runs)
+        yield backends[run.cluster].isInMemory
+          ? { ...makeSearchJob(run), limits: { timeoutMs: CANDIDATE_CHECK_MS } }
+          : makeSearchJob(run)
+    }
+    await measureReproduction({
+      executor,
+      jobs: jobs(),
+      anomaly,
+      isEnough: () => isEnough() || this.hasFailed,
+      signal,
+      onResult: (result, { spec }) => {
+        this.count++
+        this.last = result
+        if (result.folder !== undefined) this.folders.push(result.folder)
+        // Ignore an interrupted run, because it did not execute its whole plan.
+        if (hasReason(result.verdict, 'interrupted')) return
+        const isShown = reproduces(result.verdict, anomaly)
+        if (!backends[spec.cluster].isInMemory) this.report(spec, result, isShown)
+        onResult(spec as RunRecord, isShown && findViolation(result, anomaly))
+      },
+    })
+  }
+
+  /** Executes a run that is no candidate. Its folder is removed with theirs. */
+  async run(job: Job, signal: AbortSignal): Promise<RunResult> {
+    const result = await this.options.executor.run(job, signal)
+    if (result.folder !== undefined) this.folders.push(result.folder)
+    return result
+  }
+
+  isPossible(run: RunRecord): boolean {
+    return hasValidSchedule(run, this.options.catalog)
+  }
+
+  /** Removes the stored candidates except `kept`, and marks `kept` as the latest run. */
+  removeFoldersExcept(kept: string | undefined): void {
+    const folders = this.folders.splice(0)
+    for (const folder of folders)
+      if (folder !== kept) rmSync(folder, { recursive: true, force: true })
+    if (kept === undefined || !existsSync(kept)) return
+    // Update `latest` only inside the store. A run from someone else lies in a folder that schism must not write to.
+    const isInStore = folders.some((folder) => resolve(folder, '..') === resolve(kept, '..'))
+    if (isInStore) updateLatestLink(dirname(kept), basename(kept))
+  }
+
+  private report(spec: Job['spec'], result: RunResult, isShown: boolean | undefined): void {
+    const known = `${isShown ? '' : 'no '}${this.anomaly}`
+    this.options.printLine(
+      `${describeRun(spec)}: ${isShown === undefined ? describeResult(result) : known}`,
+    )
+    // A failed fault is specific to this candidate, so it does not count as an infrastructure failure.
+    const isBroken = listErrorReasons(result.verdict).some(({ code }) => code !== 'fault-failed')
+    this.failures = isBroken && !isShown ? this.failures + 1 : 0
+  }
+}
+
+/** Whether the schedule is valid for the cluster: a targeted node may have been removed. */
+export const hasValidSchedule = (run: RunRecord, { systems, faults }: Catalog): boolean => {
+  const { system, schedule, nodes, timeLimitS } = run
+  const topology = buildTopology(requirePlugIn('system', systems, system), nodes)
+  try {
+    checkSchedule('', schedule, { faults, topology, timeLimitS })
+    return true
+  } catch (error) {
+    if (error instanceof UsageError) return false
+    throw error
+  }
+}

@@ -1,0 +1,25 @@
+/** A run that violates its model, with the data that the minimizer needs to vary it. */
+import type { FoundAnomaly, RunRecord } from '../../../results/run.ts'
+import type { ExecutedSchedule } from '../../../results/schedule.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import type { RecordedCall } from '../../judge/activity.ts'
+
+export interface Violation {
+  readonly run: RunRecord
+  readonly anomaly: FoundAnomaly
+  /** All calls of the main phase, so that they can be repeated. The workload generates the final reads itself. */
+  readonly calls: readonly RecordedCall[]
+  readonly executed: ExecutedSchedule
+  readonly result: RunResult
+}
+
+/**
+ * The violation in the result of a search job, if any.
+ * @param type the anomaly to look for; absent: the first one
+ */
+export const findViolation = (result: RunResult, type?: string): Violation | undefined => {
+  const { run, verdict, activity, executed } = result
+  const anomaly = verdict.anomalies.find((one) => one.type === (type ?? one.type))
+  if (!anomaly || !run || !activity || !executed) return undefined
+  return { run, anomaly, calls: activity.calls, executed, result }
+}

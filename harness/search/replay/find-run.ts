@@ -1,0 +1,69 @@
+/** Resolves a RUN argument. Every command that takes one accepts the same forms. */
+import { existsSync, statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { resolveRun } from '../../../results/archive/resolve.ts'
+import { listCampaignFolders, readCampaign } from '../../../results/campaign.ts'
+import { findingFiles } from '../../../results/finding.ts'
+import { type KnownBug, readKnownBugs } from '../../../results/known-bug.ts'
+import { isFileOfRun, StoreError } from '../../../results/store.ts'
+import { UsageError } from '../../base/errors.ts'
+import { suggestion } from '../../base/suggestion.ts'
+import { pathInPackage } from '../../base/version.ts'
+
+export type FoundRun =
+  /** `planFile` is set if the run is a finding. */
+  | { readonly folder: string; readonly planFile?: string }
+  | { readonly name: string; readonly knownBug: KnownBug }
+
+export const listKnownBugs = (): ReadonlyMap<string, KnownBug> =>
+  readKnownBugs(pathInPackage('corpus/known-bugs'))
+
+/** Resolves a RUN argument to a folder or a known bug. @throws UsageError, StoreError if it matches no run, or several */
+export const findRunArgument = (store: string, text: string): FoundRun => {
+  if (statSync(text, { throwIfNoEntry: false })?.isFile()) {
+    const folder = resolve(dirname(text))
+    return isFileOfRun(text) ? withPlan(folder) : { folder, planFile: text }
+  }
+  if (existsSync(join(text, findingFiles.plan))) return withPlan(resolve(text))
+  try {
+    return withPlan(resolveRun(store, findCampaignRun(store, text) ?? text))
+  } catch (error) {
+    if (!(error instanceof StoreError) || !/^[a-z][a-z\d]*(-[\w.]+)+$/.test(text)) throw error
+    const known = listKnownBugs()
+    const knownBug = known.get(text)
+    if (knownBug !== undefined) return { name: text, knownBug }
+    const system = text.split('-')[0]
+    const similar = [...known.keys()].filter((name) => name.startsWith(`${system}-`))
+    if (similar.length === 0) throw error
+    throw new UsageError(`unknown run or bug ${JSON.stringify(text)}${suggestion(text, similar)}`)
+  }
+}
+
+/** Resolves a RUN argument to the folder with its history. @throws UsageError for a known bug, which has no history */
+export const findRunFolder = (store: string, text: string): string => {
+  const found = findRunArgument(store, text)
+  if ('folder' in found) return found.folder
+  throw new UsageError(
+    `${text}: a known bug has no recorded history; "schism replay ${text}" records one`,
+  )
+}
+
+const withPlan = (folder: string): FoundRun => {
+  const planFile = join(folder, findingFiles.plan)
+  return existsSync(planFile) ? { folder, planFile } : { folder }
+}
+
+/** The id of the minimized run of `F1` or `CAMPAIGN/F1`; undefined for any other text. */
+const findCampaignRun = (store: string, text: string): string | undefined => {
+  const [, name, id] = /^(?:([^/]+)\/)?(F\d+)$/.exec(text) ?? []
+  if (id === undefined || existsSync(text)) return undefined
+  const found = listCampaignFolders(store)
+    .flatMap((folder) => readCampaign(folder) ?? [])
+    .filter((campaign) => campaign.name === (name ?? campaign.name))
+    .flatMap(({ findings }) => findings.filter((finding) => finding.id === id))
+  if (found.length === 1) return found[0]!.run
+  if (found.length === 0) throw new UsageError(`${text}: no campaign in ${store} has this finding`)
+  throw new UsageError(
+    `${text}: ${found.length} campaigns have this finding; expected one, as CAMPAIGN/${id}`,
+  )
+}

@@ -1,0 +1,81 @@
+/**
+ * Regression tests for the simulated findings under corpus/findings/. The plan of a seeded bug must still reproduce it, and
+ * must pass on the correct build. A bug that was found in the correct build must stay fixed.
+ * If a plan no longer reproduces its bug, `node scripts/findings.mjs --again SYSTEM:BUG` hunts for a new one.
+ * @module-tag slow
+ */
+import { basename, dirname, join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { unlimited } from '../../../checkers/core/checker.ts'
+import { sampleSize } from '../../../checkers/testing/runs.ts'
+import { findingFiles, listFindings } from '../../../results/finding.ts'
+import { readHistory } from '../../../results/formats/read.ts'
+import { files } from '../../../results/store.ts'
+import { loadCatalog, requirePlugIn } from '../../base/catalog.ts'
+import { planWorkload } from '../../judge/plan-workload.ts'
+import { planRun } from '../../run/plan.ts'
+import { findingToRequest, readFinding } from '../../run/request.ts'
+import { runInMemory } from '../../run/simulate.ts'
+import { hasSeededBug } from '../minimize/finding.ts'
+
+/** How many seeds to try for each plan, starting with its own. */
+const SEEDS = 48
+
+const root = join(import.meta.dirname, '../../../corpus/findings')
+const catalog = await loadCatalog()
+/** Skips findings of systems that run only in containers, because the simulation cannot replay them. */
+const folders = listFindings(root).filter(
+  (folder) => catalog.systems.get(basename(dirname(folder)))?.program !== undefined,
+)
+
+test('every seeded bug of a simulated system has a finding', () => {
+  const seeded = [...catalog.systems].flatMap(([name, { program, options }]) =>
+    program === undefined || options.bug?.type !== 'choice'
+      ? []
+      : options.bug.choices.filter((bug) => bug !== 'none').map((bug) => `${name}/${bug}`),
+  )
+  expect(seeded.length).toBeGreaterThan(80)
+  const names = folders.map((folder) => folder.slice(root.length + 1))
+  expect(seeded.filter((name) => !names.includes(name))).toEqual([])
+})
+
+describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (name) => {
+  const folder = join(root, name)
+  const plan = readFinding(join(folder, findingFiles.plan))!
+  const request = { ...findingToRequest(plan, catalog), cluster: 'sim' } as const
+  const judge = async (nth: number, options = {}) => {
+    const asked = { ...request, seed: plan.seed + nth, options: { ...request.options, ...options } }
+    return (await runInMemory(planRun(asked, catalog), catalog)).verdict
+  }
+
+  test('the recorded history still shows the same anomaly', () => {
+    const run = planRun(request, catalog)
+    const { checkers } = planWorkload(
+      run,
+      requirePlugIn('workload', catalog.workloads, plan.workload),
+    )
+    const { history } = readHistory(join(folder, files.history))
+    const verdict = checkers[plan.violates.checker]!(history, unlimited)
+    expect(verdict.valid === false ? verdict.anomalies : []).toContainEqual(
+      expect.objectContaining({ type: plan.violates.anomaly, summary: plan.violates.summary }),
+    )
+  })
+
+  // A finding without a seeded bug records a real bug that has since been fixed.
+  if (hasSeededBug(plan))
+    test('the plan reproduces exactly the recorded anomaly types', async () => {
+      const { anomaly, others = [] } = plan.violates
+      const expected = [anomaly, ...others].toSorted().join()
+      for (let nth = 0; nth < SEEDS; nth++) {
+        const types = new Set((await judge(nth)).anomalies.map(({ type }) => type))
+        if ([...types].toSorted().join() === expected) return
+      }
+      expect.fail(`no ${expected} with ${SEEDS} seeds`)
+    })
+
+  test('the correct build is valid', async () => {
+    const options = hasSeededBug(plan) ? { bug: 'none' } : {}
+    for (let nth = 0; nth < (hasSeededBug(plan) ? sampleSize(4) : SEEDS); nth++)
+      expect(await judge(nth, options)).toMatchObject({ anomalies: [], reasons: [] })
+  })
+})

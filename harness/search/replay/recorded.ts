@@ -1,0 +1,212 @@
+/** Turns a stored run, a finding or a known bug into a specification, so that it can be executed again. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { readStoredRun } from '../../../results/archive/stored.ts'
+import { defined } from '../../../results/defined.ts'
+import { type KnownBug, specifyKnownBug } from '../../../results/known-bug.ts'
+import { readRun } from '../../../results/read-run.ts'
+import type { RunRecord, SystemSpec } from '../../../results/run.ts'
+import type { ClusterName } from '../../../results/run-parameters.ts'
+import { files } from '../../../results/store.ts'
+import type { UserSystem } from '../../../results/user-system.ts'
+import { UsageError } from '../../base/errors.ts'
+import { looksLikeFile } from '../../judge/user-file.ts'
+import { planRun, resolveWorkloadName } from '../../run/plan.ts'
+import {
+  findingToRequest,
+  listChangesSinceFinding,
+  type RunRequest,
+  readFinding,
+} from '../../run/request.ts'
+import {
+  type CodeSpec,
+  hasTrustedVariables,
+  listExternalCode,
+  listTextOptions,
+  requireTrust,
+} from '../../run/trust.ts'
+import { chooseCluster, loadSystem, type ResolvedSystem } from '../../targets/resolve.ts'
+import type { FoundRun } from './find-run.ts'
+
+/** Settings that the user overrides for the replay. */
+export interface ReplayOverrides {
+  readonly cluster?: ClusterName | undefined
+  readonly systemVersion?: string | undefined
+  readonly promise?: string | undefined
+  readonly options?: RunRequest['options']
+  /** For a known bug: run the version without it. */
+  readonly isControl?: boolean
+}
+
+/** Code that the user names on the command line. It replaces the code named in the recorded run. */
+export interface UserNamedCode {
+  /** The command line without the code arguments, for the message that asks the user to add them. Absent outside the CLI. */
+  readonly command?: string
+  /**
+   * Returns the user's system. It takes the run's workload, because a `--program` system is described together with its
+   * workload.
+   */
+  readonly system?: (workload: string) => UserSystem
+  readonly workload?: string
+  readonly plugIns?: readonly string[]
+  readonly image?: string
+}
+
+export interface RecordedRun {
+  readonly found: ResolvedSystem
+  /** The plan for the replay, with the user's overrides applied. */
+  readonly run: RunRecord
+  /** The backend on which the run was recorded. */
+  readonly cluster: ClusterName
+  /** Whether the user's overrides make this run differ from the recorded one. */
+  readonly isChanged: boolean
+  /** The folder of the recorded run. Absent for a known bug. */
+  readonly folder?: string
+  /** The type of the recorded run's anomaly; absent if that run had no violation. */
+  readonly anomaly?: string
+  /** Differences from the recorded run, one per line, such as changes to schism since the finding was saved. */
+  readonly differences: readonly string[]
+}
+
+/**
+ * Loads the run and its system.
+ * @throws UsageError, also if the run names code that the user has not trusted; StoreError
+ */
+export const loadRecordedRun = async (
+  stored: FoundRun,
+  changes: ReplayOverrides,
+  named: UserNamedCode,
+): Promise<RecordedRun> => {
+  const { options = {}, isControl = false, cluster: asked, ...parameters } = changes
+  if (isControl && !('knownBug' in stored))
+    throw new UsageError('--control: only works with a known bug')
+  if (isControl && 'knownBug' in stored && stored.knownBug.control === undefined)
+    throw new UsageError(
+      `--control: ${stored.name} has none, because no version or option avoids it`,
+    )
+  const source =
+    'knownBug' in stored ? readKnownBug(stored.knownBug, isControl, asked) : readFolder(stored)
+  requireTrust(source.place, listExternalCode(source.code), named, named.command)
+  const chosen = chooseSystem(source.code, named)
+  const found = await loadSystem(chosen)
+  const { userSystem, variables, workloadFile, plugIns, expect, ...recorded } =
+    source.specify(found)
+  const request = {
+    ...recorded,
+    ...defined({ image: named.image, workload: chosen.workloadFile }),
+  }
+  // Check the options of the workload that will actually run, whatever name the recorded file gives it.
+  const workload = request.workload && resolveWorkloadName(request.workload, found.catalog)
+  const code = { ...source.code, ...found.spec, ...defined({ workload }) }
+  const texts = listTextOptions(code, found.catalog, options)
+  requireTrust(source.place, texts, {})
+  const cluster = await chooseCluster(found, request.machine ? 'vm' : request.cluster, () => true)
+  const run = planRun(
+    {
+      ...request,
+      ...defined(parameters),
+      ...found.spec,
+      cluster: await chooseCluster(found, asked ?? cluster, () => true),
+      options: { ...request.options, ...options },
+    },
+    found.catalog,
+  )
+  return {
+    found,
+    run,
+    cluster,
+    isChanged:
+      run.cluster !== cluster ||
+      !isDeepStrictEqual(
+        listExternalCode(run),
+        listExternalCode({ ...recorded, ...source.code }),
+      ) ||
+      Object.keys({ ...defined(parameters), ...options }).length > 0,
+    ...('folder' in stored && { folder: stored.folder }),
+    ...defined({ anomaly: source.anomaly }),
+    differences: [
+      ...(source.findDifferences?.(found) ?? []),
+      ...noteIgnoredVariables(source.code, chosen),
+    ],
+  }
+}
+
+/** Chooses the system and the plug-in files. Those that the user names override those of the run. @throws UsageError */
+const chooseSystem = (code: Source['code'], named: UserNamedCode): SystemSpec => {
+  const { system, workload = '' } = code
+  if (
+    named.workload !== undefined &&
+    named.workload !== workload &&
+    code.workloadFile === undefined
+  )
+    throw new UsageError(`--workload ${named.workload}: the run has no workload of your own`)
+  if (code.workloadFile !== undefined && !looksLikeFile(named.workload ?? code.workloadFile))
+    throw new UsageError(`--workload ${named.workload ?? code.workloadFile}: expected a file`)
+  if (named.system !== undefined && !listExternalCode(code).some(({ kind }) => kind === 'system'))
+    throw new UsageError(
+      `the run tests ${system}, which comes with schism: expected no system of your own`,
+    )
+  const userSystem = named.system?.(workload) ?? code.userSystem
+  const workloadFile = code.workloadFile && (named.workload ?? code.workloadFile)
+  const plugIns = named.plugIns?.slice() ?? code.plugIns
+  const spec = { system, ...defined({ userSystem, workloadFile, plugIns }) }
+  const withVariables = { ...spec, ...defined({ variables: code.variables }) }
+  return hasTrustedVariables(withVariables) ? withVariables : spec
+}
+
+const noteIgnoredVariables = (recorded: SystemSpec, chosen: SystemSpec): readonly string[] => {
+  const names = Object.keys(recorded.variables ?? {})
+  if (names.length === 0 || chosen.variables !== undefined) return []
+  const note = `its variables (${names.join(', ')}) are taken from your environment, not from the run`
+  // A missing variable is not an error: the user's compose file may have a default, or an `.env` beside it.
+  const missing = names.filter((name) => !(name in process.env)).join(', ')
+  return [missing === '' ? note : `${note}; not set there: ${missing}`]
+}
+
+interface Source {
+  /** The file or bug title to name in error messages. */
+  readonly place: string
+  /** The code that needs trust. A known bug has none, because it comes with schism. */
+  readonly code: CodeSpec & SystemSpec
+  readonly anomaly: string | undefined
+  specify(found: ResolvedSystem): RunRequest
+  findDifferences?(found: ResolvedSystem): readonly string[]
+}
+
+const readKnownBug = (bug: KnownBug, isControl: boolean, cluster?: ClusterName): Source => ({
+  place: bug.title,
+  code: { system: bug.system },
+  anomaly: bug.anomaly,
+  specify: () => ({ cluster: 'docker', ...specifyKnownBug(bug, isControl, cluster) }),
+})
+
+const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>): Source => {
+  const runFile = join(folder, files.run)
+  const run = existsSync(runFile) && !planFile ? readRun(folder) : undefined
+  if (run !== undefined)
+    return {
+      place: runFile,
+      code: run,
+      anomaly: readStoredRun(folder).verdict?.anomalies[0]?.type,
+      // Treat run.json as a plan file, so that its calls are validated.
+      specify: () => ({ ...run, planFile: runFile }),
+    }
+  const plan = planFile === undefined ? undefined : readFinding(planFile, { followsLinks: false })
+  if (plan === undefined)
+    throw new UsageError(`${planFile ?? folder}: expected a run (${files.run}) or a finding`)
+  // A finding does not keep the values of variables, but its run in the store does.
+  const { variables } = readStoredRun(folder).run ?? {}
+  // The user may have given the system another name.
+  const planFor = ({ spec }: ResolvedSystem) => ({ ...plan, system: spec.system })
+  return {
+    place: planFile!,
+    code: { ...plan, ...defined({ variables }) },
+    anomaly: plan.violates.anomaly,
+    specify: (found) => ({
+      ...findingToRequest(planFor(found), found.catalog),
+      ...defined({ planFile }),
+    }),
+    findDifferences: (found) => listChangesSinceFinding(planFor(found), found.catalog),
+  }
+}

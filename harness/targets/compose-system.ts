@@ -1,0 +1,214 @@
+/**
+ * Turns the services of a compose file into a system. Their containers are the nodes, and a built-in client connects to
+ * them.
+ */
+
+import { extname, join } from 'node:path'
+import { defined } from '../../results/defined.ts'
+import type { Catalog } from '../base/catalog.ts'
+import type { NetworkPlan, NodeSpec } from '../plugin/container.ts'
+import type { Member } from '../plugin/members.ts'
+import type { Protocol } from '../plugin/protocol.ts'
+import type { System } from '../plugin/system.ts'
+import { type ClientChoice, chooseClient } from './client-choice.ts'
+import { restartPolicyNote } from './compose/keys.ts'
+import { planNetwork, reportNetworkDifferences } from './compose/networks.ts'
+import { ComposeProject } from './compose/read.ts'
+import { type GrantedPrivileges, listUnconfirmedSubnets, requireConsent } from './compose/rights.ts'
+import {
+  countReplicas,
+  listContainers,
+  listDependencies,
+  type ServiceSelection,
+  selectServices,
+} from './compose/select.ts'
+import { buildNodeSpec, findHealthCommand, listTcpPorts, resolveImage } from './compose/spec.ts'
+import { reportVolumeDifferences } from './compose/volumes.ts'
+import describeClients, { findService, type SystemClientFields } from './compose-clients.ts'
+import { findPortInCommand } from './login.ts'
+import { NO_PORT, noClient } from './no-client.ts'
+
+/** Services of a compose file as a system: `schism test --compose … --service … --client …`. */
+export interface ComposeSystem extends ClientChoice, GrantedPrivileges {
+  /** The compose files. Later files override earlier files. */
+  readonly compose: readonly string[]
+  /** Env files to read instead of the `.env` beside the first compose file. */
+  readonly envFiles?: readonly string[]
+  /** Globs of the services that faults target. May be empty if the files have only one service. */
+  readonly services: readonly string[]
+  /** Globs of the services that clients connect to. Defaults to `services`. */
+  readonly clientServices?: readonly string[]
+  /** Globs of extra services to start, although no tested service depends on them. */
+  readonly helpers?: readonly string[]
+  /** The port that clients use. By default, it is inferred from the compose file. */
+  readonly port?: number
+}
+
+/** Builds a system from compose files. @throws UsageError that names the position in the file, or the invalid option */
+export const createComposeSystem = (
+  asked: ComposeSystem,
+  catalog: Catalog,
+  shell = process.env,
+) => {
+  const client = chooseClient(asked, catalog)
+  const file = new ComposeProject(asked.compose, {
+    shell,
+    envFiles: asked.envFiles ?? [],
+  })
+  const selection = withoutOtherProtocols(selectServices(file, asked), { file, asked, catalog })
+  const composed = new Composed(file, selection, asked)
+  const services = [...new Set([...selection.tested, ...selection.serving])].map((name) => ({
+    name,
+    ...(selection.serving.includes(name) && {
+      port: asked.port ?? portOf(file, name, client.protocol),
+    }),
+    environment: file.variablesOf(name),
+    health: findHealthCommand(file.service(name)),
+  }))
+  const { askLeader } = asked
+  const canLead = selection.tested.some((name) => selection.serving.includes(name))
+  const data = { client: asked.client, ...defined({ askLeader }), services, canLead }
+  const system = composed.system(describeClients(data, catalog))
+  const specs = new Map<string, NodeSpec>()
+  for (const service of composed.participants) {
+    const place = { service, node: service, participants: composed.participants }
+    // Called only to validate the service's image before anything runs.
+    resolveImage(file, service)
+    specs.set(
+      service,
+      buildNodeSpec(file, place, () => []),
+    )
+    reportVolumeDifferences(file, place)
+  }
+  requireConsent(file, specs, asked)
+  for (const service of selection.tested)
+    if (!['no', 'false', undefined].includes(file.service(service).restart))
+      file.remark(`restart is ignored: ${restartPolicyNote}`, service)
+  file.remarkShared(composed.participants)
+  reportNetworkDifferences(file, composed.participants)
+  const { remarks, variables } = file
+  const clientsFile = join(import.meta.dirname, `compose-clients${extname(import.meta.filename)}`)
+  const source = { file: clientsFile, data, protocol: client.client }
+  return { name: asked.name ?? file.name, system, remarks, variables, source }
+}
+
+/**
+ * Keeps clients away from services that speak another protocol. With `--service worker,redis --client http`, only the
+ * workers get clients. A service is skipped if all its ports are default ports of other protocols.
+ */
+const withoutOtherProtocols = (
+  selection: ServiceSelection,
+  { file, asked, catalog }: { file: ComposeProject; asked: ComposeSystem; catalog: Catalog },
+): ServiceSelection => {
+  const { client, protocol } = chooseClient(asked, catalog)
+  // Keep the selection if the user chose the client services, or if the client may speak any protocol.
+  if (asked.clientServices?.length || client === 'stdio' || protocol === noClient) return selection
+  const others = [...catalog.protocols.values()]
+    .map(({ port }) => port)
+    .filter((port) => port !== protocol.port && port !== asked.port)
+  const foreign = selection.serving.filter((service) => {
+    const ports = listTcpPorts(file, service)
+    return ports.length > 0 && ports.every((port) => others.includes(port))
+  })
+  if (foreign.length === selection.serving.length) return selection
+  for (const service of foreign)
+    file.remark(
+      `gets faults but no clients, because its port is not for the client ${client}; --client-service overrides this`,
+      service,
+    )
+  return { ...selection, serving: selection.serving.filter((name) => !foreign.includes(name)) }
+}
+
+class Composed {
+  readonly participants: readonly string[]
+
+  constructor(
+    private readonly file: ComposeProject,
+    private readonly selection: ServiceSelection,
+    private readonly consent: GrantedPrivileges,
+  ) {
+    this.participants = [...selection.tested, ...selection.helpers]
+  }
+
+  system(clients: SystemClientFields): System {
+    const { file, selection } = this
+    const { tested } = selection
+    const size = tested.reduce((sum, service) => sum + countReplicas(file, service), 0)
+    const helpers = selection.helpers.flatMap((service) => listContainers(file, service, selection))
+    const image = resolveImage(file, tested[0]!)
+    return {
+      summary: `${tested.join(', ')} of ${file.file}`,
+      image,
+      version: 'reference' in image ? (/:([^:/]+)$/.exec(image.reference)?.[1] ?? 'latest') : 'own',
+      sizes: {
+        default: size,
+        allowed: tested.length === 1 ? Array.from({ length: 99 }, (_, n) => n + 1) : [size],
+      },
+      ...clients,
+      members: (nodes) =>
+        tested.flatMap((service) =>
+          listContainers(
+            file,
+            service,
+            selection,
+            tested.length === 1 ? nodes : countReplicas(file, service),
+          ),
+        ),
+      helpers,
+      dependencies: listDependencies(file, selection),
+      network: (members) => this.network(members),
+      imageOf: ({ name }) => resolveImage(file, this.serviceOf(name)),
+      spec: (node, peers) => this.spec(node.name, peers),
+    }
+  }
+
+  private network(members: readonly Member[]): NetworkPlan {
+    const { file, participants, consent } = this
+    const placed = members.map(({ name }) => ({ name, service: this.serviceOf(name) }))
+    const unconfirmed = listUnconfirmedSubnets(file, participants, consent).map(
+      ({ subnet }) => subnet,
+    )
+    return {
+      ...planNetwork(file, placed, participants),
+      ...(unconfirmed.length > 0 && { unconfirmed }),
+    }
+  }
+
+  private spec(node: string, all: readonly Member[]): NodeSpec {
+    const { file, participants } = this
+    const service = this.serviceOf(node)
+    const containersOf = (other: string): readonly string[] =>
+      all.flatMap(({ name }) => (this.serviceOf(name) === other ? [name] : []))
+    const spec = buildNodeSpec(file, { service, node, participants }, containersOf)
+    const { restart = 'no' } = file.service(service)
+    if (restart === 'no' || restart === 'false') return spec
+    if (!this.selection.helpers.includes(service)) return { ...spec, isSupervised: true }
+    return { ...spec, settings: { ...spec.settings, restarts: true } }
+  }
+
+  private serviceOf(member: string): string {
+    return findService(this.participants, member)
+  }
+}
+
+/** Infers the client port: the port in the service's command, else the protocol's default, else the only declared port. */
+const portOf = (file: ComposeProject, service: string, protocol: Protocol): number => {
+  const ports = listTcpPorts(file, service)
+  if (protocol === noClient) return ports[0] ?? NO_PORT
+  const { entrypoint = [], command = [] } = file.service(service)
+  const given = findPortInCommand([...entrypoint, ...command])
+  if (given !== undefined && (protocol.port !== undefined || ports.length === 0)) return given
+  if (protocol.port !== undefined && (ports.length === 0 || ports.includes(protocol.port)))
+    return protocol.port
+  if (ports.length === 1) return ports[0]!
+  if (ports.length === 0)
+    throw file.errorAt(
+      ['services', service],
+      'no port for the clients: add it to "ports" or "expose", name other services with --client-service, ' +
+        'or use an option such as --port 8080',
+    )
+  throw file.errorAt(
+    ['services', service],
+    `several ports (${ports.join(', ')}): choose the one for the clients, such as --port ${ports[0]}`,
+  )
+}

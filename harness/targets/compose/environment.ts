@@ -1,0 +1,85 @@
+/**
+ * The environment variables for a compose file. schism's own environment takes precedence over `--env-file` or `.env`.
+ * Variables read from schism's environment are recorded, because the command that repeats the run must set them.
+ */
+
+import { devNull } from 'node:os'
+import { getOwnValue } from '../../../checkers/core/maps.ts'
+import { readRegularFile } from '../../../results/regular-file.ts'
+import { messageOf, UsageError } from '../../base/errors.ts'
+import { addSecretVariables } from '../../base/secrets.ts'
+import { type EnvValues, readVariables } from './dotenv.ts'
+
+type Shell = Readonly<Record<string, string | undefined>>
+
+type Need = 'optional' | 'required'
+
+export class ComposeEnvironment {
+  private constructor(
+    private readonly shell: Shell,
+    private readonly files: EnvValues,
+    private readonly taken: Map<string, string>,
+  ) {}
+
+  static of(shell: Shell): ComposeEnvironment {
+    return new ComposeEnvironment(shell, {}, new Map())
+  }
+
+  value(name: string): string | undefined {
+    const value = getOwnValue(this.shell, name)
+    if (value === undefined) return getOwnValue(this.files, name)
+    this.taken.set(name, value)
+    return value
+  }
+
+  /** The variables of schism's environment that were used so far. */
+  get used(): EnvValues {
+    return Object.fromEntries([...this.taken].toSorted(([a], [b]) => (a < b ? -1 : 1)))
+  }
+
+  /** Adds variables from env files. Existing variables take precedence. */
+  with(paths: readonly string[], need: Need): ComposeEnvironment {
+    return this.withValues(this.read(paths, need))
+  }
+
+  /** Adds variables. Existing variables take precedence. */
+  withValues(values: EnvValues): ComposeEnvironment {
+    return new ComposeEnvironment(this.shell, { ...values, ...this.files }, this.taken)
+  }
+
+  /** Reads env files; a later file wins. @throws UsageError that names the file and the line */
+  read(
+    paths: readonly string[],
+    need: Need,
+    parse = readVariables,
+    earlier: EnvValues = {},
+  ): EnvValues {
+    let found: EnvValues = {}
+    for (const path of paths) {
+      const text = readProjectFile(path, need)
+      if (text === undefined) continue
+      try {
+        found = { ...found, ...parse(text, (name) => this.value(name), { ...earlier, ...found }) }
+      } catch (error) {
+        throw new UsageError(`${path}: ${messageOf(error)}`)
+      }
+    }
+    addSecretVariables(found)
+    return found
+  }
+}
+
+/** The size limit for compose files and env files. Real files are far smaller. */
+const MAX_BYTES = 16 * 2 ** 20
+
+/** Reads a compose file or an env file. @throws UsageError if a required file cannot be read */
+export const readProjectFile = (path: string, need: Need): string | undefined => {
+  // Users pass /dev/null to mean "no variables", so treat it as an empty file.
+  if (path === devNull) return ''
+  try {
+    return readRegularFile(path, { followsLinks: true, maxBytes: MAX_BYTES }).toString()
+  } catch (error) {
+    if (need === 'optional' && (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw new UsageError(`${path}: cannot be read: ${messageOf(error)}`)
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Decides where the services store their data. If only one service mounts a volume, each container gets its own, so that a
+ * disk fault affects one node. A volume mounted by several services is shared. Writable bind mounts are copied into the
+ * container, because a test must not change the user's files.
+ */
+
+import { type Stats, statSync } from 'node:fs'
+import { isAbsolute } from 'node:path'
+import { splitAtColons } from '../../../results/platform.ts'
+import { messageOf } from '../../base/errors.ts'
+import type { BindMount, Copy, VolumeMount } from '../../plugin/container.ts'
+import type { ComposeProject } from './read.ts'
+import { countReplicas } from './select.ts'
+
+interface Mount {
+  readonly kind: 'volume' | 'bind' | 'tmpfs'
+  /** The name of a volume or a local path; undefined for an unnamed volume. */
+  readonly from: string | undefined
+  readonly to: string
+  readonly readOnly: boolean
+  /** Mount options of a tmpfs. */
+  readonly options?: string
+}
+
+/** Identifies one container of a service. It also lists all services that take part in the test. */
+export interface ServiceContainer {
+  readonly service: string
+  readonly node: string
+  readonly participants: readonly string[]
+}
+
+export const planStorage = (file: ComposeProject, place: ServiceContainer) => {
+  const kept = mountsOf(file, place.service).map((mount) => planMount(file, mount, place))
+  const own = kept.flatMap((one) => (one.own === undefined ? [] : [one.own]))
+  const [dataFolder, ...further] = own
+  const memory = (file.service(place.service).tmpfs ?? []).map((entry) => {
+    const [to, options = ''] = splitAtColons(entry)
+    return { to: to!, options }
+  })
+  return {
+    /** The path of the container's first unshared volume. Disk faults act on this folder. */
+    dataFolder,
+    volumes: [
+      ...kept.flatMap(({ shared }) => shared ?? []),
+      ...further.map((to, at) => ({ name: `${place.node}-${at + 2}`, to })),
+    ],
+    binds: kept.flatMap(({ bind }) => bind ?? []),
+    copies: kept.flatMap(({ copy }) => copy ?? []),
+    /** Maps each tmpfs path to its mount options. */
+    memoryFolders: Object.fromEntries(
+      [...kept.flatMap((one) => one.memory ?? []), ...memory].map(({ to, options }) => [
+        to,
+        options,
+      ]),
+    ),
+  }
+}
+
+/** How schism implements one mount of the compose file. */
+interface MountPlan {
+  /** A folder on the container's own volume. */
+  readonly own?: string
+  readonly shared?: VolumeMount
+  readonly bind?: BindMount
+  readonly copy?: Copy
+  readonly memory?: { readonly to: string; readonly options: string }
+  /** The reason why the mount is skipped. */
+  readonly leftOut?: string
+  /** True if the mount's local source does not exist. Like Docker, schism then mounts an empty folder. */
+  readonly isMissing?: boolean
+}
+
+/** Matches kernel files, devices and sockets of the Docker host. These are never mounted, even if they exist locally. */
+const HOST_SYSTEM_PATH = /^\/(proc|sys|dev(?!\/shm\/.))(\/|$)|^\/(var\/)?run\/.*\.sock$/
+/** Matches the time zone files. If this machine has them, containers get its time zone. */
+const TIME_ZONE = /^\/etc\/(localtime|timezone)$/
+
+const planMount = (file: ComposeProject, mount: Mount, place: ServiceContainer): MountPlan => {
+  const { kind, from, to, readOnly, options = '' } = mount
+  if (kind === 'tmpfs') return { memory: { to, options } }
+  if (kind === 'volume')
+    return from !== undefined && isShared(file, from, place)
+      ? { shared: { name: from, to } }
+      : { own: to }
+  // Recover the path as it was written: on Windows, path resolution has turned `/proc` into `C:\proc`.
+  const written = from!.replace(/^[a-z]:/i, '').replaceAll('\\', '/')
+  if (HOST_SYSTEM_PATH.test(written))
+    return { leftOut: 'containers get no sockets, devices or kernel files of the host' }
+  const found = findSource(file, from!, place)
+  if (found === undefined && TIME_ZONE.test(written))
+    return { leftOut: 'this machine has no such file' }
+  if (found === undefined) return { own: to, isMissing: true }
+  if (!found.isDirectory() && !found.isFile())
+    return { leftOut: 'it is neither a file nor a folder' }
+  if (readOnly) return { bind: { from: from!, to } }
+  return { ...(found.isDirectory() ? { own: to } : {}), copy: { from: from!, to } }
+}
+
+/** The local file or folder of a bind mount; undefined if it does not exist. */
+const findSource = (
+  file: ComposeProject,
+  path: string,
+  { service }: ServiceContainer,
+): Stats | undefined => {
+  try {
+    return statSync(path, { throwIfNoEntry: false })
+  } catch (error) {
+    throw file.errorAt(
+      ['services', service, 'volumes'],
+      `expected a file or folder to mount: ${messageOf(error)}`,
+    )
+  }
+}
+
+/** Tells the user how the run's volumes differ from the file. */
+export const reportVolumeDifferences = (file: ComposeProject, place: ServiceContainer): void => {
+  const { service } = place
+  const { dataFolder, volumes, copies } = planStorage(file, place)
+  for (const { from, to } of copies)
+    file.remark(
+      `containers use a copy of ${from}, so changes to ${to} are lost after the run`,
+      service,
+    )
+  for (const { to } of volumes)
+    file.remark(
+      `disk faults do not affect ${to}${dataFolder === undefined ? '' : `, only ${dataFolder}`}`,
+      service,
+    )
+  for (const { kind, from } of mountsOf(file, service)) {
+    const isNamed = kind === 'volume' && from !== undefined
+    if (isNamed && !isShared(file, from, place) && countReplicas(file, service) > 1)
+      file.remark(`each container has its own volume ${from}`, service)
+  }
+  for (const { kind, to, readOnly } of mountsOf(file, service))
+    if (kind === 'volume' && readOnly)
+      file.remark(`containers can write to ${to}, although the file makes it read-only`, service)
+  for (const mount of mountsOf(file, service)) {
+    const { leftOut, isMissing } = planMount(file, mount, place)
+    if (isMissing)
+      file.remark(`${mount.from} does not exist, so ${mount.to} is an empty folder`, service)
+    if (leftOut !== undefined)
+      file.remark(`${mount.from} is not mounted, because ${leftOut}`, service)
+  }
+}
+
+const isShared = (
+  file: ComposeProject,
+  volume: string,
+  { service, participants }: ServiceContainer,
+): boolean =>
+  participants.some(
+    (other) =>
+      other !== service &&
+      mountsOf(file, other).some(({ kind, from }) => kind === 'volume' && from === volume),
+  )
+
+const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
+  (file.service(service).volumes ?? []).map((volume, at) => {
+    const refuse = (message: string): never => {
+      throw file.errorAt(['services', service, 'volumes', at], message)
+    }
+    if (typeof volume === 'string') return parseShortMount(volume)
+    const { type, source, target, read_only: readOnly = false, tmpfs = {} } = volume
+    switch (type) {
+      case 'tmpfs':
+        return { kind: 'tmpfs', from: undefined, to: target, readOnly, options: optionsOf(tmpfs) }
+      case 'volume':
+        return { kind: 'volume', from: source, to: target, readOnly }
+      case 'bind':
+        if (source === undefined) return refuse('expected a source for the bind mount')
+        return { kind: 'bind', from: source, to: target, readOnly }
+      default:
+        return refuse(`type ${JSON.stringify(type)}: expected volume, bind or tmpfs`)
+    }
+  })
+
+const parseShortMount = (entry: string): Mount => {
+  const [first, second, mode = ''] = splitAtColons(entry)
+  const readOnly = mode.split(',').includes('ro')
+  if (second === undefined) return { kind: 'volume', from: undefined, to: first!, readOnly }
+  return { kind: isAbsolute(first!) ? 'bind' : 'volume', from: first, to: second, readOnly }
+}
+
+/** Formats tmpfs mount options: `size=…,mode=…`. */
+const optionsOf = (tmpfs: Readonly<Record<string, string | undefined>>): string =>
+  Object.entries(tmpfs)
+    .flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]))
+    .join(',')

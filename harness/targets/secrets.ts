@@ -1,0 +1,32 @@
+/** Takes the secrets out of the description of a user's system, and puts them back before it is used. */
+import type { UserSystem } from '../../results/user-system.ts'
+import type { Catalog } from '../base/catalog.ts'
+import { hideSecrets, referToSecret, revealSecrets } from '../base/secret-references.ts'
+
+const commandLists = ['faultCommand', 'healCommand', 'evidenceCommand'] as const
+
+/** Applies `change` to each string that may hold a secret: commands and the client's argument. */
+const mapSecretTexts = (
+  system: UserSystem,
+  change: (text: string, client?: string) => string,
+): UserSystem => {
+  if (typeof system === 'string') return system
+  if ('program' in system) return { ...system, program: change(system.program) }
+  const [name = '', ...argument] = system.client.split(':')
+  const client = argument.length === 0 ? name : `${name}:${change(argument.join(':'), name)}`
+  if ('compose' in system) return { ...system, client }
+  const commands = commandLists.flatMap((list) =>
+    system[list] === undefined ? [] : [[list, system[list].map((command) => change(command))]],
+  )
+  return { ...system, client, ...Object.fromEntries(commands) }
+}
+
+/** Replaces secrets with references, so that the system can be stored with a run. */
+export const hideSystemSecrets = (system: UserSystem, { protocols }: Catalog): UserSystem =>
+  mapSecretTexts(system, (text, client = '') =>
+    protocols.get(client)?.argument?.isSecret ? referToSecret(text) : hideSecrets(text),
+  )
+
+/** Replaces references to secrets with their values from the environment. @throws UsageError if a variable is not set */
+export const revealSystemSecrets = (system: UserSystem): UserSystem =>
+  mapSecretTexts(system, revealSecrets)

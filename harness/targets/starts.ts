@@ -1,0 +1,78 @@
+/** Starter templates for `schism init`. They are folders in `examples/`, which the tests also run. */
+import { cpSync, existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { UsageError } from '../base/errors.ts'
+
+export const starterTemplates = {
+  compose: {
+    summary: 'a Docker Compose file, without code',
+    next: [
+      'npx schism test --compose docker-compose.yml --service redis --client redis --workload register --time-limit 20',
+    ],
+  },
+  application: {
+    summary:
+      'a Docker Compose file with BullMQ workers, which are killed, paused and cut from Redis',
+    next: [
+      'npm install --prefix app',
+      'npx schism test --compose docker-compose.yml --service worker --client-service api --client http ' +
+        '--workload set --promise eventual --faults kill,pause,partition --rate 50 --time-limit 30',
+    ],
+  },
+  system: {
+    summary: 'one TypeScript file',
+    next: ['npx schism test ./my-system.ts --workload register --faults kill --time-limit 20'],
+  },
+  stdio: {
+    summary: 'a Docker Compose file and a client program, in Python and in bash',
+    next: [
+      "npx schism test --compose docker-compose.yml --service redis --client 'stdio:python3 client.py' " +
+        '--workload register --concurrency 5 --time-limit 20',
+      "npx schism test --compose docker-compose.yml --service redis --client 'stdio:bash client.sh' " +
+        '--workload read-write --concurrency 5 --time-limit 20',
+    ],
+  },
+  simulation: {
+    summary: 'a simulated system with its own fault and checker',
+    next: ['npx schism hunt ./tokens.ts --faults dead-battery --keep findings'],
+  },
+  program: { summary: 'a Maelstrom node', next: [] },
+} as const satisfies Readonly<
+  Record<string, { readonly summary: string; readonly next: readonly string[] }>
+>
+export type TemplateName = keyof typeof starterTemplates
+
+const testProgram = (file: string): string =>
+  `npx schism test --program ./${file} --workload broadcast --faults partition`
+
+/** The languages in which the `program` template is available. */
+export const starterLanguages = {
+  javascript: { file: 'node.mjs', next: [testProgram('node.mjs')] },
+  python: { file: 'node.py', next: [testProgram('node.py')] },
+  go: { file: 'node.go', next: ['go build node.go', testProgram('node')] },
+  rust: { file: 'node.rs', next: ['rustc --edition 2021 node.rs', testProgram('node')] },
+}
+
+/** The `examples/` folder. Two paths are tried, because the compiled code lies one level deeper than the sources. */
+const examples = ['../../examples', '../../../examples']
+  .map((path) => join(import.meta.dirname, path))
+  .find((path) => existsSync(path))
+
+/**
+ * Copies a template into a folder.
+ * @returns the names of the copied files
+ * @throws UsageError if any of them already exists; nothing is written in that case
+ */
+export const writeTemplate = (
+  start: TemplateName,
+  folder: string,
+  only?: string,
+): readonly string[] => {
+  const from = join(examples ?? '', start)
+  const names = only === undefined ? readdirSync(from) : [only]
+  const taken = names.filter((name) => existsSync(join(folder, name)))
+  if (taken.length > 0)
+    throw new UsageError(`already in this folder: ${taken.join(', ')}; nothing was written`)
+  for (const name of names) cpSync(join(from, name), join(folder, name), { recursive: true })
+  return names
+}

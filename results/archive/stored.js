@@ -1,0 +1,44 @@
+/**
+ * Reads as much of a stored run as possible: a killed run has no verdict, and a damaged run may lack any file. Unreadable
+ * files are listed in `missing`; the other fields are still returned.
+ */
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { readRun } from '../read-run.ts';
+import { files, StoreError } from '../store.ts';
+import { makeUnjudgedVerdict } from '../unjudged.ts';
+import { readJson } from './read-json.ts';
+import { verdictRecord } from './verdict.ts';
+/** Reads a run's `run.json` and `verdict.json`. Damaged files are listed in `missing` instead of throwing. */
+export const readStoredRun = (folder) => {
+    const missing = [];
+    const tried = (read) => {
+        try {
+            return read();
+        }
+        catch (error) {
+            if (!(error instanceof StoreError))
+                throw error;
+            missing.push(error.message);
+            return undefined;
+        }
+    };
+    const run = tried(() => readRun(folder));
+    const hasVerdict = existsSync(join(folder, files.verdict));
+    if (!hasVerdict)
+        missing.push(`the run is still going on or was killed; "schism check ${folder}" checks the history so far`);
+    const verdict = hasVerdict ? tried(() => readVerdict(folder)) : undefined;
+    return { folder: resolve(folder), run, verdict, missing };
+};
+/** Reads a run's verdict. @throws StoreError naming the file and the first field that is wrong */
+export const readVerdict = (folder) => {
+    const { witness, ...verdict } = readJson(join(folder, files.verdict), verdictRecord);
+    return witness === undefined ? verdict : { ...verdict, witness: witness };
+};
+/** The verdict for reports, with `missing` added to its notes. A run without a verdict is reported as unknown. */
+export const verdictForReport = ({ folder, verdict }, missing) => {
+    if (verdict !== undefined)
+        return { ...verdict, notes: [...verdict.notes, ...missing] };
+    const [message = 'no verdict yet', ...notes] = missing;
+    return { ...makeUnjudgedVerdict(folder, { code: 'not-run', message }), notes };
+};

@@ -1,0 +1,41 @@
+/**
+ * The text format of PolySI (Huang et al., VLDB 2023): one access a line, `w(key,value,session,transaction)` or the same
+ * with `r`. Plume and AWDIT use it too, and give the writes of aborted transactions the transaction -1.
+ */
+import { toExactValue } from './edn-numbers.ts';
+import { excerpt } from './format.ts';
+import { FormatError } from './format-error.ts';
+import { addSessions, zeroAsNull, } from './sessions.ts';
+export const polysi = {
+    name: 'polysi',
+    summary: "PolySI's lines such as w(key,value,session,transaction)",
+    jepsen: false,
+    recognises: (head) => /^\s*[rw]\(-?\d/.test(head),
+    read: (source, sink) => addSessions(readSessions(source.rest().toString(), source.name), sink),
+};
+const ACCESS = /^([rw])\((-?\d{1,20}), *(-?\d{1,20}), *(\d{1,9}), *(-1|\d+)\)$/;
+const ABORTED = '-1';
+const readSessions = (text, name) => {
+    const sessions = new Map();
+    const begun = new Map();
+    for (const [nth, whole] of text.split('\n').entries()) {
+        const line = whole.trim();
+        if (line === '')
+            continue;
+        const [, kind, key, value, session, transaction] = ACCESS.exec(line) ?? [];
+        if (kind === undefined)
+            throw new FormatError(`${name}:${nth + 1}: found ${excerpt(line)}: expected r(key,value,session,transaction) or w(…), with integers`);
+        const process = Number(session);
+        const id = `${process} ${transaction}`;
+        if (!sessions.has(process))
+            sessions.set(process, []);
+        if (!begun.has(id) || transaction === ABORTED) {
+            const accesses = [];
+            begun.set(id, accesses);
+            sessions.get(process).push({ accesses, outcome: transaction === ABORTED ? 'fail' : 'ok' });
+        }
+        begun.get(id).push([kind, parseInteger(key), zeroAsNull(parseInteger(value))]);
+    }
+    return sessions;
+};
+const parseInteger = (digits) => toExactValue(BigInt(digits));

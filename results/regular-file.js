@@ -1,0 +1,62 @@
+/**
+ * Opens untrusted files. A run's folder can come from a bug report: a symbolic link in it could copy a private file into a
+ * report, and a named pipe or a device would block its reader for ever.
+ */
+import { closeSync, constants, fstatSync, lstatSync, openSync, readdirSync, readFileSync, statSync, } from 'node:fs';
+/** The default size limit. A Node string holds at most 512 MB, and parsing needs several times the size of the text. */
+const MAX_BYTES = 256 * 2 ** 20;
+const describeKind = (stats) => {
+    if (stats.isSymbolicLink())
+        return 'a symbolic link';
+    if (stats.isDirectory())
+        return 'a folder';
+    if (stats.isFIFO())
+        return 'a named pipe';
+    return stats.isSocket() ? 'a socket' : 'a device';
+};
+const requireRegular = (stats) => {
+    if (!stats.isFile())
+        throw new Error(`expected a regular file, found ${describeKind(stats)}`);
+};
+/** Opens a regular file for reading, and returns its descriptor. @throws for any other kind of file, without naming the path */
+export const openRegularFile = (path, { followsLinks = false } = {}) => {
+    // Check the file's type before opening it, because merely opening a device can have side effects.
+    requireRegular(followsLinks ? statSync(path) : lstatSync(path));
+    // The file could be replaced between the check and the open. These flags and a second check guard against that race.
+    const { O_RDONLY, O_NONBLOCK, O_NOFOLLOW } = constants;
+    const descriptor = openSync(path, O_RDONLY | O_NONBLOCK | (followsLinks ? 0 : O_NOFOLLOW));
+    try {
+        requireRegular(fstatSync(descriptor));
+        return descriptor;
+    }
+    catch (error) {
+        closeSync(descriptor);
+        throw error;
+    }
+};
+/** The content of a regular file. @throws like `openRegularFile`, and for a file that is too large */
+export const readRegularFile = (path, rules = {}) => {
+    const { maxBytes = MAX_BYTES } = rules;
+    const descriptor = openRegularFile(path, rules);
+    try {
+        const { size } = fstatSync(descriptor);
+        if (size > maxBytes)
+            throw new Error(`expected at most ${maxBytes} bytes, found ${size}`);
+        return readFileSync(descriptor);
+    }
+    finally {
+        closeSync(descriptor);
+    }
+};
+/** The sorted names of the regular files in a folder; none if the folder is missing or is a link. */
+export const listRegularFiles = (folder) => lstatSync(folder, { throwIfNoEntry: false })?.isDirectory()
+    ? readdirSync(folder, { withFileTypes: true })
+        .filter((entry) => entry.isFile())
+        .map(({ name }) => name)
+        .toSorted()
+    : [];
+/** Whether a path is missing or an empty regular file. */
+export const isMissingOrEmpty = (path) => {
+    const stats = lstatSync(path, { throwIfNoEntry: false });
+    return stats === undefined || (stats.isFile() && stats.size === 0);
+};

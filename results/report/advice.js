@@ -1,0 +1,80 @@
+/** Suggests next steps for a run without a verdict. The advice depends on reason codes, never on the messages. */
+import { hasReason, listErrorReasons } from '../outcome.ts';
+import { printableLine } from './text.ts';
+/** Returns the advice as sentences, most promising step first. */
+export const suggestNextSteps = ({ run, verdict, }) => {
+    // The reason 'unsupported' names the backend to use, and the other reasons follow from it.
+    if (verdict.outcome === 'violation' || hasReason(verdict, 'unsupported'))
+        return [];
+    // After an error or an interrupt, hide the checkers' reasons: a run that ended early always has too few operations.
+    const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons;
+    const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons;
+    const overrides = run === undefined ? adviceForFiles : run.cluster === 'hosts' ? adviceForHosts : {};
+    const table = { ...advice, ...overrides };
+    const name = printableLine(run?.id ?? verdict.input, 200);
+    const texts = shown.flatMap(({ code }) => table[code] ?? []);
+    return [...new Set(texts)].map((text) => text.replace('RUN', () => name));
+};
+const RUN_AGAIN = 'The harness or the machine failed, which says nothing about the system: run the test again. schism doctor ' +
+    'checks the machine; schism clean removes what an earlier run left behind.';
+const TOO_FEW_OPERATIONS = 'Too few operations succeeded; the errors below say why. Try a longer run (--time-limit), a lower rate ' +
+    '(--rate) or fewer faults.';
+const NO_EFFECT = 'The fault never took effect, so the run says nothing about it. The table of faults below shows the ' +
+    'evidence; schism doctor lists the faults that this machine supports.';
+/** The advice for each reason code. `RUN` is replaced by the run's ID. Codes whose message is enough have no advice. */
+const advice = {
+    vacuous: TOO_FEW_OPERATIONS,
+    'too-few-operations': TOO_FEW_OPERATIONS,
+    'no-final-reads': 'The final reads did not start or did not complete. See the errors below, and allow operations more ' +
+        'time (--operation-timeout).',
+    'fault-without-effect': NO_EFFECT,
+    'fault-unnoticed': 'Cut links that the system uses: name them in a plan (--plan), or run longer (--time-limit). With --compose, ' +
+        'schism finds them in depends_on.',
+    'duplicate-writes': 'Write every value only once (in a test: --option values=unique), so that each read identifies its write.',
+    'incomplete-run': 'Run the test again, and let it end.',
+    'not-recovered': 'Look at the errors below and at the logs of the nodes. If the system is only slow to recover, give it more ' +
+        'time to recover (--recovery-timeout) and for each operation (--operation-timeout).',
+    'faults-beyond-tolerance': 'Use fewer faults, or more nodes (--nodes).',
+    'starved-host': 'Run the test again on a machine that is less busy, or with a lower rate (--rate).',
+    'killed-from-outside': 'Find out which process has killed the node, and run the test again.',
+    'lost-contact': 'Check the connection to the engine with schism doctor, and run the test again.',
+    undecided: undefined,
+    'out-of-time': 'Give the checkers more time; the history is kept: schism check RUN --check-timeout 10m. In the next run, ' +
+        'fewer operations per key make checking faster.',
+    'out-of-memory': 'Give the checkers more memory: schism check RUN --memory 8GB.',
+    'ambiguous-model': 'Choose the model with --model.',
+    'history-shortened': 'The stored verdict has not been changed; schism show RUN prints it.',
+    'not-run': undefined,
+    'not-reproduced': undefined,
+    // The reason names the backend to use.
+    unsupported: undefined,
+    'too-few-verdicts': undefined,
+    infrastructure: RUN_AGAIN,
+    'build-failed': 'Correct the step that failed, or give the build the network access that it needs. docker build prints the whole log.',
+    'pull-failed': "Check the image's name and tag, and that this machine can reach the registry. For a private image, run docker login " +
+        'first. schism does not pull an image that is already present, so docker load works without a network.',
+    'not-ready': 'Look at the log of the node that did not serve. The folder of the run has all logs.',
+    'fault-failed': NO_EFFECT,
+    'fault-not-healed': RUN_AGAIN,
+    'disk-full': 'Make room on the disk, or keep the runs elsewhere (--store).',
+    'run-timeout': RUN_AGAIN,
+    'run-lost': RUN_AGAIN,
+    usage: undefined,
+    'malformed-input': 'The input is not a history that schism can read. docs/reference/history-format.md lists the formats.',
+    bug: 'This is a bug in schism. Please report it, with the command and this output.',
+    interrupted: 'The run was stopped early. The verdict covers what was recorded until then.',
+};
+/** Overrides for runs on the user's own hosts, where schism has no containers and no node logs. */
+const adviceForHosts = {
+    infrastructure: undefined,
+    'not-ready': 'Check the addresses in --hosts, and that the servers are running.',
+    'fault-failed': 'Check the commands of the fault by hand.',
+    'fault-not-healed': 'The fault may still be in effect on your hosts: check them, and heal it yourself.',
+};
+const RECORD_MORE = 'Record a longer history, in which writes and reads complete with the type ok.';
+/** Overrides for a history from another tool. schism did not run that test, so the options of a run cannot help. */
+const adviceForFiles = {
+    vacuous: RECORD_MORE,
+    'too-few-operations': RECORD_MORE,
+    'no-final-reads': 'End the history with a successful read on every node, after all other operations have ended.',
+};

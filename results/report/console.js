@@ -1,0 +1,287 @@
+/**
+ * Prints the verdict on the console: the headline, the proof, the faults around it, statistics, and the command that
+ * repeats the run. Lines are at most 100 columns and need no colour, so they read the same in a CI log. Commands, paths and
+ * quoted logs may be longer, so that they can be copied.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import chalk from 'chalk';
+import { listErrorReasons } from '../outcome.ts';
+import { formatReplayCommand } from '../replay-command.ts';
+import { tally } from '../tally.ts';
+import { suggestNextSteps } from './advice.ts';
+import { groupErrors } from './errors.ts';
+import { buildReportInput, describeSystem, hasFaultRecords, neverStarted, } from './findings.ts';
+import { collectVerdictNotes, summarizeLevels } from './first-screen.ts';
+import { findMarkedOperation } from './graph.ts';
+import { formatPromise, headline, listFindingSummaries } from './headline.ts';
+import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from './measure.ts';
+import { MESSAGE_LOG } from './message-lines.ts';
+import { buildProof, formatOperationCells, operationHeaders, operationView, } from './proof.ts';
+import { describeProofContext } from './proof-context.ts';
+import { selectProofLines } from './proof-logs.ts';
+import { countLeaderChanges } from './run-events.ts';
+import { listSentStatements } from './statements.ts';
+import { joinBlocks, textTable, wrap } from './terminal.ts';
+import { countLeadingSpaces, formatCount, formatDuration, formatSeconds, pluralize, printableLine, } from './text.ts';
+const WIDTH = 100;
+const LABEL_WIDTH = 11;
+const PROOF_ROWS = 8;
+const VALUE_WIDTH = 34;
+const REASONING_MAX = 40;
+const FAULTS_MAX = 4;
+const NOTES_MAX = 10;
+const ERRORS_MAX = 4;
+const WHOLE_RUN_MAX = 20;
+const QUOTED_MAX = 60;
+/** Log lines often end with the cause, so quoted lines may be wider than the report. */
+const QUOTED_WIDTH = 240;
+/** Names the backends on which a replay can stop. */
+const exactPlaces = {
+    vm: ' in the deterministic machine',
+    lockstep: ' on virtual time',
+};
+/** The report as text, without a newline at its end. Colours follow chalk's level, hence NO_COLOR. */
+export const consoleReport = (report) => {
+    const { run, verdict, history, folder, reportPath, logs = [] } = report;
+    const findings = buildReportInput(run, verdict, history);
+    const { sentence } = headline(findings);
+    const [anomaly] = verdict.anomalies;
+    const stuck = verdict.witness?.valid === false ? verdict.witness.partial.stuck : undefined;
+    const bounds = { limit: PROOF_ROWS, width: VALUE_WIDTH, stuck };
+    const shownProof = anomaly && buildProof(history, anomaly, findings.events, bounds);
+    const messageLog = join(folder, 'logs', MESSAGE_LOG);
+    const messages = anomaly !== undefined && existsSync(messageLog) ? messageLog : undefined;
+    const last = run && run.cluster in exactPlaces ? shownProof?.operations.at(-1) : undefined;
+    const inside = last && `${formatReplayCommand(folder)} --stop-at event:${last.index}`;
+    const paths = { repeat: run?.command, inside, run: folder, messages, report: reportPath };
+    return joinBlocks([
+        titleLines(findings),
+        quotedLogLines(verdict),
+        summaryLines(findings),
+        shownProof === undefined || shownProof.total === 0 ? [] : proofLines(shownProof),
+        shownProof === undefined ? [] : statementLines(history, shownProof),
+        shownProof === undefined ? [] : contextLines(shownProof, hasFaultRecords(findings)),
+        shownProof === undefined
+            ? []
+            : (wholeRunLines(report, findings) ?? printedLines(shownProof, logs)),
+        neverStarted(findings) ? [] : numberLines(findings),
+        errorLines(history),
+        [
+            // Skip the problem that the headline already shows.
+            ...labelled('problem', listErrorReasons(verdict)
+                .filter(({ message }) => printableLine(message) !== sentence)
+                .map(({ message }) => printableLine(message, 1000))),
+            ...labelled('note', noteTexts(findings)),
+        ],
+        Object.entries(paths).flatMap(([name, text]) => text === undefined ? [] : [`${label(name)}${printableLine(text, 10000)}`]),
+    ]);
+};
+const tones = {
+    good: chalk.bold.green,
+    bad: chalk.bold.red,
+    unsure: chalk.bold.yellow,
+    broken: chalk.bold.magenta,
+};
+const titleLines = (findings) => {
+    const { word, tone, sentence } = headline(findings);
+    const indent = word.length + 2;
+    return wrap(sentence, WIDTH - indent).map((text, at) => at === 0 ? `${tones[tone](word)}  ${chalk.bold(text)}` : ' '.repeat(indent) + chalk.bold(text));
+};
+const quotedLogLines = ({ reasons }) => reasons
+    .flatMap(({ log = [] }) => log)
+    .slice(0, QUOTED_MAX)
+    .map((text) => `  ${printableLine(text, QUOTED_WIDTH)}`);
+const label = (text) => chalk.dim(text.padEnd(LABEL_WIDTH));
+/** Wraps the texts in a column to the right of one label. */
+const labelled = (name, texts) => texts
+    .flatMap((text) => wrap(text, WIDTH - LABEL_WIDTH))
+    .map((part, at) => label(at === 0 ? name : '') + part);
+const summaryLines = (findings) => {
+    const { run, verdict } = findings;
+    const { kept, broken, open } = verdict.valid === false ? summarizeLevels(findings) : {};
+    const isPlaced = kept !== undefined && broken !== undefined;
+    return [
+        ...labelled('tested', run === undefined ? [] : [describeRun(run)]),
+        ...labelled('promised', [formatPromise(findings)]),
+        ...labelled('found', listFindingSummaries(findings)),
+        ...labelled('level', isPlaced ? [`keeps ${kept}; breaks ${broken}${open === undefined ? '' : `; ${open}`}`] : []),
+        ...labelled('next', suggestNextSteps(findings)),
+    ];
+};
+const describeRun = (run) => {
+    const { workload, faults, nodes, seed, startedAt } = run;
+    const what = `${describeSystem(run)} with the ${printableLine(workload, 60)} workload`;
+    const broken = faults.length === 0 ? 'no faults' : `faults: ${printableLine(faults.join(', '), 200)}`;
+    const place = exactPlaces[run.cluster] ?? '';
+    const begun = printableLine(startedAt.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC'), 40);
+    return `${what}, ${pluralize(nodes, 'node')}${place}, seed ${seed}, begun ${begun}; ${broken}`;
+};
+const proofLines = (found) => {
+    const { anomaly, operations, total, digits, hasRealTime } = found;
+    const some = total > operations.length ? `${operations.length} of the ${formatCount(total)}` : 'the';
+    const by = `${printableLine(anomaly.type, 60)}, found by ${printableLine(anomaly.checker, 60)}`;
+    // The table shows the index if no time identifies an operation, or if a step-by-step proof refers to it.
+    const hasNumbers = !hasRealTime || !operations[0]?.isTimed || anomaly.summary.includes('T1 is operation');
+    const row = (number, cells) => [
+        ...(hasNumbers ? [number] : []),
+        ...(hasRealTime ? cells : cells.slice(1, -1)),
+    ];
+    const wrong = findMarkedOperation(found);
+    const rows = operations.map((one) => [
+        ...row(String(one.index), formatOperationCells(one, digits)),
+        one.index === wrong ? '← wrong' : '',
+    ]);
+    return [
+        ...wrap(`${some} operations that prove it (${by})`, WIDTH),
+        ...textTable([...row('operation', operationHeaders), ''], rows, { width: WIDTH }),
+        ...reasoningLines(anomaly.reasoning ?? []),
+    ];
+};
+const statementLines = (history, { operations }) => listSentStatements(history, operations).flatMap(({ heading, texts }) => [
+    heading,
+    ...texts.flatMap((text) => indented(text, 2)),
+]);
+const reasoningLines = (reasoning) => {
+    const more = reasoning.length - REASONING_MAX;
+    return [
+        ...(reasoning.length === 0 ? [] : ['', 'the proof, step by step']),
+        ...reasoning
+            .slice(0, REASONING_MAX)
+            .flatMap((step) => indented(printableLine(step.trimStart(), 1000), 2 + countLeadingSpaces(step))),
+        ...(more > 0 ? [`  and ${pluralize(more, 'more line')} in the report and in --json`] : []),
+    ];
+};
+const contextLines = (found, isRecorded) => {
+    const { heading, faults, quiet, leaderChanges } = describeProofContext(found, isRecorded);
+    const more = faults.length - FAULTS_MAX;
+    return [
+        ...(faults.length === 0 ? [] : [heading]),
+        ...faults
+            .slice(0, FAULTS_MAX)
+            .flatMap(({ says, evidence }) => [
+            ...indented(says, 2),
+            ...indented(evidence, 4).map((text) => chalk.dim(text)),
+        ]),
+        ...(more > 0 ? [`  and ${pluralize(more, 'more fault')}`] : []),
+        ...(quiet === undefined ? [] : wrap(quiet, WIDTH)),
+        ...leaderChanges.slice(0, FAULTS_MAX).flatMap((change) => wrap(change, WIDTH)),
+    ];
+};
+/** Lists a minimized run's planned calls, faults and log lines in time order. Undefined for a larger run. */
+const wholeRunLines = ({ run, history, logs = [] }, { events }) => {
+    const calls = run?.schedule.calls?.length;
+    if (calls === undefined || calls + events.faults.length > WHOLE_RUN_MAX)
+        return undefined;
+    const operations = [...history.operations()].slice(0, calls).map((one) => {
+        const [, process, f, key, value, outcome, node, took] = formatOperationCells(operationView(history, one, VALUE_WIDTH), 3);
+        const call = [f, key, value].filter((text) => text !== '').join(' ');
+        return {
+            at: one.invoke.time,
+            text: `process ${process} at ${node}: ${call}; after ${took} ${outcome}`,
+        };
+    });
+    const faults = events.faults.flatMap(({ name, targets, planned, fromNs, toNs }) => [
+        { at: fromNs, text: `${name} on ${targets} begins${planned === '' ? '' : ` (${planned})`}` },
+        { at: toNs, text: `${name} ends` },
+    ]);
+    const printed = logs
+        .flatMap(({ lines }) => lines)
+        .map(({ at = 0, node, text }) => ({ at, text: `${node} prints: ${text}` }));
+    const rows = [...operations, ...faults, ...(printed.length > WHOLE_RUN_MAX ? [] : printed)]
+        .toSorted((a, b) => a.at - b.at)
+        .map(({ at, text }) => `${formatSeconds(at, 3)} s  ${text}`);
+    return ['the whole run, without its final reads', ...rows.flatMap((row) => indented(row, 2))];
+};
+const printedLines = ({ span }, logs) => {
+    const printed = selectProofLines(span, logs);
+    if (printed.length === 0)
+        return [];
+    const rows = printed.map(({ at, node, text }) => `${formatSeconds(at, 3)} s  ${node}  ${text}`);
+    return ['what the nodes printed meanwhile', ...rows.flatMap((row) => indented(row, 2))];
+};
+const indented = (text, indent) => wrap(text, WIDTH - indent).map((part) => ' '.repeat(indent) + part);
+const numberLines = (findings) => {
+    const { measures, events, verdict } = findings;
+    const { faults, skipped, recoveryMs } = events;
+    const installed = faults.filter((fault) => fault.installed);
+    const planned = faults.length + skipped.length;
+    const isKnown = hasFaultRecords(findings);
+    const speed = Math.round(measures.okPerSecond);
+    const facts = [
+        ...(speed === 0 && !isKnown ? [] : [`${formatCount(speed)} ok operations a second`]),
+        ...(planned > 0
+            ? [
+                `${formatCount(installed.length)} of ${pluralize(planned, 'fault')} installed${countNames(installed)}`,
+            ]
+            : isKnown
+                ? ['no faults']
+                : []),
+        ...(isKnown ? [countLeaderChanges(events)] : []),
+        ...(recoveryMs === undefined || planned === 0
+            ? []
+            : [`recovered ${formatDuration(recoveryMs)} after the last heal`]),
+    ];
+    const rows = formatOutcomeRows(measures);
+    return [
+        ...(rows.length === 0 ? [] : textTable(outcomeTableHeaders, rows, { width: WIDTH })),
+        ...(facts.length === 0 ? [] : indented(facts.join(', '), 2)),
+        ...availabilityTexts(verdict).flatMap((text) => indented(text, 2)),
+        ...listPerformanceFigures(verdict).flatMap(({ name, text }) => indented(`${name}: ${text}`, 2)),
+    ];
+};
+/** Formats how often each kind of fault occurred, for example ` (kill 2, pause)`. */
+const countNames = (faults) => {
+    const counts = tally(faults.map(({ name }) => name.replace(/ #\d+$/, '')));
+    const texts = [...counts].map(([name, times]) => (times === 1 ? name : `${name} ${times}`));
+    return texts.length === 0 ? '' : ` (${texts.join(', ')})`;
+};
+const errorLines = (history) => {
+    const groups = groupErrors(history);
+    if (groups.length === 0)
+        return [];
+    const rows = groups
+        .slice(0, ERRORS_MAX)
+        .map(({ f, outcome, error, count: times }) => [f, outcome, formatCount(times), error]);
+    const more = groups.length - rows.length;
+    return [
+        ...textTable(['f', 'outcome', 'times', 'error'], rows, { width: WIDTH, whole: 3 }),
+        ...(more > 0 ? [`  and ${pluralize(more, 'more kind', 'more kinds')} of errors`] : []),
+    ];
+};
+/** The share of operations that were answered, and the longest gap, before, during and after the faults. */
+const availabilityTexts = ({ checkers }) => {
+    const stats = checkers.availability?.stats ?? {};
+    const hadFaults = ['during', 'after'].some((period) => stats[`answered.${period}`] !== undefined);
+    const parts = Object.entries(periods).flatMap(([period, description]) => {
+        const [ratio, gapMs] = [stats[`answered.${period}`], stats[`gapMs.${period}`]];
+        if (typeof ratio !== 'number')
+            return [];
+        const percent = `${Math.floor(ratio * 1000) / 10} %${hadFaults ? ` ${description}` : ''}`;
+        return [
+            typeof gapMs === 'number' ? `${percent} (longest gap ${formatDuration(gapMs)})` : percent,
+        ];
+    });
+    return parts.length === 0 ? [] : [`answered ${parts.join(', ')}`];
+};
+const periods = {
+    before: 'before the first fault',
+    during: 'while faults were in place',
+    after: 'after them',
+};
+const noteTexts = (findings) => {
+    const { run, verdict } = findings;
+    const notes = collectVerdictNotes(findings).map((text) => printableLine(text, 1000));
+    if (run?.expect !== undefined) {
+        const { expect } = run;
+        const wanted = expect === '' ? 'a violation' : `the violation ${printableLine(expect, 60)}`;
+        const isFound = verdict.anomalies.some(({ type }) => expect === '' || type === expect);
+        notes.unshift(`expected ${wanted}: ${isFound ? 'found' : 'not found'}`);
+    }
+    // Put the note about the kind of cluster first, so that nobody mistakes a simulation for the real system.
+    const cluster = run?.environment.cluster;
+    if (cluster !== undefined)
+        notes.unshift(`the cluster was ${printableLine(cluster, 60)}`);
+    const more = notes.length - NOTES_MAX;
+    return more <= 0 ? notes : [...notes.slice(0, NOTES_MAX), `and ${pluralize(more, 'more note')}`];
+};

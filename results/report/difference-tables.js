@@ -1,0 +1,60 @@
+import { formatCount, formatDuration, pluralize, printableLine } from './text.ts';
+/** Each row holds a label, followed by its value in each run. */
+export const buildDifferenceTables = (found) => [
+    {
+        title: 'found',
+        rows: [
+            ...found.anomalies.map(({ type, checker, counts }) => [
+                `${printableLine(type, 60)} (${printableLine(checker, 60)})`,
+                ...counts.map((n) => pluralize(n, 'anomaly', 'anomalies')),
+            ]),
+            ...found.checkers.map(({ checker, valid }) => [
+                printableLine(checker, 60),
+                ...valid.map((verdict) => verdicts[verdict ?? ''] ?? verdict ?? ''),
+            ]),
+        ],
+    },
+    {
+        title: 'plan',
+        rows: found.plan.map(({ field, values }) => [
+            printableLine(field, 40),
+            ...values.map((value) => printableLine(value ?? '-', 400)),
+        ]),
+    },
+    { title: 'operations', rows: operationRows(found) },
+    {
+        title: 'faults',
+        rows: found.faults.map(({ fault, planned, held }) => [
+            printableLine(fault, 40),
+            ...planned.map((n, at) => (n === 0 ? '-' : `${held[at]} of ${n} installed`)),
+        ]),
+    },
+].filter(({ rows }) => rows.length > 0);
+const verdicts = {
+    true: 'valid',
+    false: 'VIOLATION',
+    unknown: 'unknown',
+    '': 'not used',
+};
+const operationRows = ({ kinds, totals }) => {
+    const total = (name, describe) => [
+        name,
+        ...totals.map((run) => (run === null ? '-' : describe(run))),
+    ];
+    return [
+        ...kinds.map(({ f, values }) => [printableLine(f, 40), ...values.map(describeKind)]),
+        total('ok per second', ({ okPerSecond }) => formatCount(Math.round(okPerSecond))),
+        total('leader changes', ({ leaderChanges }) => leaderChanges === undefined ? 'unknown' : formatCount(leaderChanges)),
+        total('recovery', ({ recoveryMs }) => recoveryMs === undefined ? '-' : formatDuration(recoveryMs)),
+    ];
+};
+const describeKind = (value) => {
+    if (value === null)
+        return '-';
+    const { ok, fail, info, latencyMs } = value;
+    const counts = `${formatCount(ok)} ok, ${formatCount(fail)} fail, ${formatCount(info)} info`;
+    if (latencyMs === undefined)
+        return counts;
+    const { p50, p99, max } = latencyMs;
+    return `${counts}; p50 ${formatDuration(p50)}, p99 ${formatDuration(p99)}, max ${formatDuration(max)}`;
+};

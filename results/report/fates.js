@@ -1,0 +1,281 @@
+/**
+ * Classifies each element of a set or broadcast workload as kept, lost, and so on. Sets use the set checker's own analysis
+ * (checkers/data-types/set/element-fates.ts). In other workloads, an element is kept if every replica's last read contains
+ * it, and lost only if a checker reports it as lost.
+ */
+import { unlimited } from '../../checkers/core/checker.ts';
+import { FAIL, INVOKE, NEMESIS, NONE, OK, } from '../../checkers/core/history/history.ts';
+import { NotInModel, primitive, show } from '../../checkers/core/model.ts';
+import { isLost, NEVER, traceElements, } from '../../checkers/data-types/set/element-fates.ts';
+import { findFinalGaps } from '../../checkers/data-types/set/final-gaps.ts';
+import { toElements } from '../../checkers/shared/format.ts';
+import { Meter } from '../../checkers/shared/limits.ts';
+import { splitByKey } from '../../checkers/shared/split-by-key.ts';
+import { defined } from '../defined.ts';
+import { roundStep } from './numbers.ts';
+import { operationAt } from './proof.ts';
+import { printableLine } from './text.ts';
+/**
+ * - `kept`: acknowledged, and present in the end
+ * - `recovered`: present in the end, although its add was not acknowledged
+ * - `removed`: removed by a client
+ * - `late`: present in the end, but missing from an earlier read that should have had it
+ * - `unknown`: its add has no known outcome and no read had it, or nothing was read after it
+ * - `divergent`: in the end present on some replicas and missing from others
+ * - `lost`: acknowledged, and in the end missing everywhere
+ * - `wrong`: read although it was never added, or read twice
+ */
+export const FATES = [
+    'kept',
+    'recovered',
+    'removed',
+    'late',
+    'unknown',
+    'divergent',
+    'lost',
+    'wrong',
+];
+const BINS_MAX = 240;
+const ROWS_MAX = 500;
+/** An anomaly lists at most this many elements, so further lost elements must be found in the history. */
+const LISTED_MAX = 1000;
+/** The maximum number of elements to plot for workloads other than sets. Sets use compact tables and need no limit. */
+const ELEMENTS_MAX = 200000;
+/** Counts the elements by fate and time of add. Returns undefined for a history without elements. */
+export const buildFatePlot = (history, verdict) => {
+    if (history.length === 0)
+        return undefined;
+    const elements = verdict.checkers.set === undefined
+        ? replicatedElements(history, verdict)
+        : setElements(history, verdict);
+    if (elements.length === 0)
+        return undefined;
+    const { time } = history.columns;
+    const endS = Math.max(1e-3, time[history.length - 1] / 1e9);
+    const stepS = Math.max(1e-3, roundStep(endS / BINS_MAX));
+    const binOf = (position) => Math.floor(time[position] / 1e9 / stepS);
+    const bins = binOf(history.length - 1) + 1;
+    const byFate = FATES.map((fate) => [fate, elements.filter((one) => one.fate === fate)]);
+    const each = (of) => Object.fromEntries(byFate.map(([fate, some]) => [fate, of(some)]));
+    return {
+        /** Elements are binned by the time of their add. `stepS` is the bin width and `x` each bin's start, in seconds. */
+        stepS,
+        x: Array.from({ length: bins }, (_, bin) => Number((bin * stepS).toFixed(6))),
+        counts: each((some) => {
+            const column = new Array(bins).fill(0);
+            for (const { add } of some)
+                if (add !== NEVER)
+                    column[binOf(add)]++;
+            return column;
+        }),
+        totals: each((some) => some.length),
+        /** Up to `ROWS_MAX` elements, wrong and lost ones first. */
+        rows: byFate
+            .toReversed()
+            .flatMap(([, some]) => some.toSorted((a, b) => a.add - b.add))
+            .slice(0, ROWS_MAX)
+            .map((element) => rowOf(history, element)),
+    };
+};
+/** Builds an element's table row. Times are in seconds, and absent for events that did not occur. */
+const rowOf = ({ columns: { time, index } }, element) => {
+    const { name, fate, add, acked, firstSeen, lastSeen } = element;
+    const [addedS, acknowledgedS, firstSeenS, lastSeenS] = [add, acked, firstSeen, lastSeen].map((position) => (position === NEVER ? undefined : Number((time[position] / 1e9).toFixed(6))));
+    // `op` is the `index` of the add's invocation.
+    const op = add === NEVER ? undefined : index[add];
+    return {
+        element: printableLine(name, 80),
+        fate,
+        ...defined({ op, addedS, acknowledgedS, firstSeenS, lastSeenS }),
+    };
+};
+/** Returns no elements if the history does not fit the set model, even if the verdict lists a set checker. */
+const setElements = (history, verdict) => {
+    const trace = (seenIsKnown) => [...splitByKey(history)].flatMap((part) => elementsOfPart(part, verdict, seenIsKnown, listLostElements(history, verdict, part)));
+    const { lost } = verdict.checkers.set?.stats ?? {};
+    const countsAgree = (elements) => lost === undefined || elements.filter(({ fate }) => fate === 'lost').length === lost;
+    try {
+        const elements = trace(false);
+        if (countsAgree(elements))
+            return elements;
+        // The checker reports no loss if the run ended before the final reads.
+        if (lost === 0)
+            return elements.map((one) => (one.fate === 'lost' ? { ...one, fate: 'unknown' } : one));
+        // The verdict does not record the checker's options. A linearizable set can also lose an element that was only read.
+        const strict = trace(true);
+        return countsAgree(strict) ? strict : [...elements, ...unlistedLosses(elements, Number(lost))];
+    }
+    catch (error) {
+        if (error instanceof NotInModel)
+            return [];
+        throw error;
+    }
+};
+/** A lost initial element that no operation mentions. */
+const lostUnseen = (name) => ({
+    name,
+    fate: 'lost',
+    add: NEVER,
+    acked: NEVER,
+    firstSeen: NEVER,
+    lastSeen: NEVER,
+});
+/** Anomalies list only some keys and elements, so the checker may count lost initial elements that nothing names. */
+const unlistedLosses = (elements, lost) => {
+    const length = Math.max(0, lost - elements.filter(({ fate }) => fate === 'lost').length);
+    return Array.from({ length }, () => lostUnseen('(an initial element)'));
+};
+/** Returns the elements of a key that the checker lists as lost. An anomaly has the key of the operations that prove it. */
+const listLostElements = (history, { anomalies }, { key }) => anomalies
+    .filter(({ checker, type, ops }) => checker === 'set' && type === 'lost' && ops.length > 0)
+    .filter(({ ops }) => operationAt(history, ops[0])?.invoke.key === key)
+    .flatMap(({ elements = [] }) => elements);
+/** The verdict does not record the initial elements. They are those that no client added and that the checker accepts. */
+const inferInitialElements = (fates, verdict) => verdict.checkers.set?.stats?.unexpected === 0
+    ? fates.elements.filter((_, at) => fates.unexpected[at] !== NEVER)
+    : [];
+const elementsOfPart = (part, verdict, seenIsKnown, listedAsLost) => {
+    const { key, history, positions } = part;
+    const meter = new Meter(unlimited);
+    const fromEmpty = traceElements(history, seenIsKnown, meter);
+    const initial = inferInitialElements(fromEmpty, verdict);
+    const fates = initial.length === 0 ? fromEmpty : traceElements(history, seenIsKnown, meter, initial);
+    const divergent = new Set(findFinalGaps(history, fates, meter).gaps.flatMap((gap) => gap.elements));
+    const whole = (position) => positions[position] ?? NEVER;
+    const nameOf = (element) => key === undefined ? show(element) : `${key}: ${show(element)}`;
+    const unmatched = new Set(listedAsLost);
+    const traced = fates.elements.flatMap((element, at) => {
+        const isListed = unmatched.size > 0 && unmatched.delete(toElements([element])[0]);
+        const fate = isListed ? 'lost' : divergent.has(at) ? 'divergent' : fateInSet(fates, at);
+        if (fate === undefined)
+            return [];
+        return [
+            {
+                name: nameOf(element),
+                fate,
+                add: whole(fates.added[at] === NEVER ? fates.attempted[at] : fates.added[at]),
+                acked: whole(fates.acked[at]),
+                firstSeen: whole(fates.firstSeen[at]),
+                lastSeen: whole(fates.lastSeen[at]),
+            },
+        ];
+    });
+    return [...traced, ...[...unmatched].map((element) => lostUnseen(nameOf(element)))];
+};
+/** Classifies an element as the `set` checker does. Returns undefined if it was never read and all its adds failed. */
+const fateInSet = (fates, at) => {
+    const [missing, seen] = [fates.missing[at], fates.lastSeen[at]];
+    if (isLost(fates, at))
+        return 'lost';
+    if (fates.unexpected[at] !== NEVER || fates.doubled[at] !== NEVER)
+        return 'wrong';
+    if (missing !== NEVER)
+        return 'late';
+    if (fates.acked[at] !== NEVER)
+        return seen === NEVER ? 'unknown' : 'kept';
+    if (seen !== NEVER)
+        return 'recovered';
+    return fates.added[at] === NEVER ? undefined : 'unknown';
+};
+const replicatedElements = (history, verdict) => {
+    const { fs, keys } = history;
+    if (!fs.includes('read') || !(fs.includes('add') || fs.includes('broadcast')))
+        return [];
+    const drafts = new Map();
+    const { type, process, f, key, value, partner } = history.columns;
+    const draftOf = (position, value) => {
+        const element = primitive(value);
+        const id = `${key[position]} ${typeof element} ${element}`;
+        const draft = drafts.get(id) ?? {
+            key: key[position],
+            element,
+            add: NEVER,
+            acked: NEVER,
+            firstSeen: NEVER,
+            lastSeen: NEVER,
+            hasFailed: false,
+            isRemoved: false,
+            lastReads: 0,
+        };
+        drafts.set(id, draft);
+        return draft;
+    };
+    /** The position of the last read of every key at every node. */
+    const lastReads = new Map();
+    for (let position = 0; position < history.length; position++) {
+        if (process[position] === NEMESIS)
+            continue;
+        if (fs[f[position]] !== 'read') {
+            if (type[position] === INVOKE)
+                noteUpdate(history, draftOf(position, value.at(position)), position);
+        }
+        else if (type[position] === OK) {
+            const elements = value.at(position);
+            if (!Array.isArray(elements))
+                return [];
+            const start = partner[position];
+            for (const element of elements) {
+                const draft = draftOf(start, element);
+                if (draft.firstSeen === NEVER)
+                    draft.firstSeen = position;
+                draft.lastSeen = position;
+            }
+            const site = history.nodeName(start) ?? `process ${process[start]}`;
+            lastReads.set(`${key[start]} ${site}`, position);
+        }
+        if (drafts.size > ELEMENTS_MAX)
+            return [];
+    }
+    const readsOfKey = new Map();
+    for (const position of lastReads.values()) {
+        const start = partner[position];
+        readsOfKey.set(key[start], (readsOfKey.get(key[start]) ?? 0) + 1);
+        for (const element of new Set(value.at(position)))
+            draftOf(start, element).lastReads++;
+    }
+    const lost = reportedElements(verdict, ['lost']);
+    const isListCut = verdict.anomalies.some(({ type, elements = [] }) => type === 'lost' && elements.length >= LISTED_MAX);
+    const divergent = reportedElements(verdict, ['divergence', 'disagreement']);
+    return [...drafts.values()].flatMap((draft) => {
+        const { add, acked, firstSeen, lastSeen } = draft;
+        if (draft.hasFailed && acked === NEVER && firstSeen === NEVER)
+            return [];
+        const text = show(draft.element);
+        const name = draft.key === NONE ? text : `${keys[draft.key]}: ${text}`;
+        const reported = lost.has(text) || (isListCut && isGone(draft, readsOfKey))
+            ? 'lost'
+            : divergent.has(text)
+                ? 'divergent'
+                : undefined;
+        const fate = reported !== undefined && add !== NEVER ? reported : fateOf(draft, readsOfKey.get(draft.key));
+        return [{ name, fate, add, acked, firstSeen, lastSeen }];
+    });
+};
+/** Whether an acknowledged element is missing from the last read of every replica, although no client removed it. */
+const isGone = (draft, readsOfKey) => draft.acked !== NEVER && !draft.isRemoved && draft.lastReads === 0 && readsOfKey.has(draft.key);
+const noteUpdate = ({ columns, fs }, draft, position) => {
+    const completion = columns.partner[position];
+    const outcome = completion === NONE ? NONE : columns.type[completion];
+    if (fs[columns.f[position]] === 'remove') {
+        if (outcome !== FAIL)
+            draft.isRemoved = true;
+        return;
+    }
+    if (draft.add === NEVER)
+        draft.add = position;
+    if (outcome === OK && draft.acked === NEVER)
+        draft.acked = completion;
+    if (outcome === FAIL)
+        draft.hasFailed = true;
+};
+/** Collects, as text, the elements that appear in anomalies of the given types. */
+const reportedElements = ({ anomalies }, types) => new Set(anomalies
+    .filter(({ type }) => types.includes(type))
+    .flatMap(({ elements = [] }) => elements.map((element) => show(element))));
+const fateOf = (draft, lastReads) => {
+    if (draft.add === NEVER)
+        return 'wrong';
+    if (draft.lastReads === lastReads)
+        return draft.acked === NEVER ? 'recovered' : 'kept';
+    return draft.isRemoved ? 'removed' : 'unknown';
+};

@@ -1,0 +1,32 @@
+import { knownVersion } from './known-version.ts';
+import { measureHistory } from './measure.ts';
+import { readRunEvents } from './run-events.ts';
+import { printableLine } from './text.ts';
+/** Measures the history and reads its cluster events. O(events). */
+export const buildReportInput = (run, verdict, history) => ({
+    run,
+    verdict,
+    measures: measureHistory(history),
+    events: readRunEvents(history),
+});
+/** These reasons mean that the run tested too little. The others mean that a checker could not decide. */
+const VACUOUS = [
+    'vacuous',
+    'too-few-operations',
+    'fault-without-effect',
+    'fault-unnoticed',
+];
+/** If the verdict is unknown because the run did too little to be judged, returns that reason. */
+export const findVacuity = ({ verdict }) => verdict.outcome === 'unknown'
+    ? verdict.reasons.find(({ code }) => VACUOUS.includes(code))
+    : undefined;
+/** Whether the run failed before its first client operation, which leaves nothing to check. */
+export const neverStarted = ({ verdict, measures }) => verdict.outcome === 'error' && measures.operations === 0;
+/** Whether the faults of the run are known: a history from another tool may not record them. */
+export const hasFaultRecords = ({ run, events }) => run !== undefined || events.isRecorded;
+/** Names what was checked: `the register test of etcd`, or the name of the history file. */
+export const describeTestSubject = ({ run, verdict }) => run === undefined
+    ? printableLine(verdict.input, 120)
+    : `the ${printableLine(run.workload, 60)} test of ${printableLine(run.system, 60)}`;
+/** Returns the system's name and, if known, its version: `etcd 3.4.23`. */
+export const describeSystem = (run) => printableLine(`${run.system} ${knownVersion(run)}`.trim(), 120);

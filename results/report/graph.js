@@ -1,0 +1,41 @@
+import { selectDrawnEdges } from './drawing.ts';
+/** A larger cycle is unreadable as a graph, so the page lists its edges instead. */
+const NODES_MAX = 40;
+const SUPPORT_MAX = 100;
+/** Builds the graph of a proof's cycle. Returns undefined if there is no cycle or it has more than `NODES_MAX` operations. */
+export const buildCycleGraph = ({ anomaly, operations }) => {
+    const edges = anomaly.edges ?? [];
+    const length = cycleLength(edges);
+    if (length === 0 || length > NODES_MAX)
+        return undefined;
+    const cycle = edges.slice(0, length);
+    const named = [...cycle.map(({ from }) => from), ...edges.flatMap(({ from, to }) => [from, to])];
+    const indexes = [...new Set(named)].slice(0, NODES_MAX);
+    return {
+        /** The cycle's operations come first, in cycle order. The reasons refer to them as `T1`, `T2` … */
+        nodes: indexes.map((index, at) => {
+            const operation = operations.find((one) => one.index === index);
+            const name = `T${at + 1}`;
+            if (operation === undefined)
+                return { index, name, label: `operation ${index}`, outcome: 'info' };
+            const { key, f, value, shortValue, outcome } = operation;
+            const call = f === 'txn' ? (shortValue ?? value) : `${f} ${value}`;
+            return { index, name, label: `${key === '' ? '' : `${key}: `}${call}`, outcome };
+        }),
+        cycle: selectDrawnEdges(cycle, indexes),
+        /** Further edges that justify the cycle's edges. */
+        support: selectDrawnEdges(edges.slice(length, length + SUPPORT_MAX), indexes),
+    };
+};
+/** The `index` of the operation that reports mark as wrong. A cycle has none, because all its operations share the blame. */
+export const findMarkedOperation = (found) => buildCycleGraph(found) === undefined ? found.wrong : undefined;
+/** Returns the length of the cycle at the start of `edges`, or 0 if the leading edges do not form one. */
+const cycleLength = (edges) => {
+    for (let at = 0; at < edges.length; at++) {
+        if (at > 0 && edges[at].from !== edges[at - 1].to)
+            return 0;
+        if (edges[at].to === edges[0].from)
+            return at + 1;
+    }
+    return 0;
+};

@@ -1,0 +1,38 @@
+/** Builds an HTML page with an inline script and style, and a Content-Security-Policy that blocks everything else. */
+import { createHash } from 'node:crypto';
+/** A Content-Security-Policy that admits the page's script and style by their hashes. */
+export const contentPolicy = ({ script, style }, directives) => [
+    `default-src 'none'`,
+    `script-src ${hash(script)}`,
+    `style-src ${hash(style)}`,
+    `base-uri 'none'`,
+    `form-action 'none'`,
+    ...directives,
+].join('; ');
+const hash = (code) => `'sha256-${createHash('sha256').update(code).digest('base64')}'`;
+/** Assembles an HTML document. `head` and `body` are lists of HTML elements, written one per line. */
+export const htmlPage = (title, style, head, body) => [
+    '<!doctype html>',
+    '<html lang="en">',
+    '<head>',
+    '<meta charset="utf-8">',
+    ...head,
+    '<meta name="viewport" content="width=device-width, initial-scale=1">',
+    `<title>${title}</title>`,
+    `<style>${checkInlineCode(style)}</style>`,
+    '</head>',
+    '<body>',
+    ...body,
+    '</body>',
+    '</html>',
+    '',
+].join('\n');
+/**
+ * Returns the code unchanged after checking that it is safe to inline.
+ * @throws if it could close its HTML element
+ */
+export const checkInlineCode = (code) => {
+    if (/<\/(script|style)|<!--/i.test(code))
+        throw new Error('the page’s code would end its element');
+    return code;
+};

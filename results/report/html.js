@@ -1,0 +1,36 @@
+/**
+ * Writes the report as one self-contained HTML file that opens from `file://` without a network. Its
+ * Content-Security-Policy allows only the page's own script, style and worker. Responses from the system under test are
+ * stored in non-executable data blocks and rendered only as text. See `page/run-data.ts` for the page's structure.
+ */
+import { encodeAttachments } from './attachments.ts';
+import { checkInlineCode, contentPolicy, htmlPage } from './html-page.ts';
+import { operationBlocks } from './operations/encode.ts';
+import { pageData } from './page-data.ts';
+import { pageFiles } from './page-files.ts';
+export const reportPolicy = (files) => contentPolicy(files, ['worker-src blob:']);
+/** Renders the report of a run, which may still be in progress. O(events); under 40 MB for a million operations. */
+export const htmlReport = async (input) => {
+    const files = await pageFiles();
+    const policy = reportPolicy(files);
+    const operations = operationBlocks(input.history);
+    const logs = (input.logs ?? []).map(({ lines }) => `${JSON.stringify(lines)}\n`);
+    const blocks = [];
+    const messages = (input.messages ?? []).map(({ bytes }) => bytes);
+    for await (const block of encodeAttachments({ operations, logs, messages }))
+        blocks.push(block);
+    return htmlPage('schism report', files.style, [`<meta http-equiv="Content-Security-Policy" content="${policy}">`], [
+        '<noscript>This report needs JavaScript; the same verdict is in verdict.json.</noscript>',
+        '<div id="page"></div>',
+        `<script type="application/json" id="data">${toScriptSafeJson(pageData(input))}</script>`,
+        `<script type="text/plain" id="worker">${checkInlineCode(files.worker)}</script>`,
+        // The script precedes the blocks, so that the page renders while they load, and even if the file is truncated.
+        `<script>${checkInlineCode(files.script)}</script>`,
+        ...blocks,
+    ]);
+};
+/** Serializes to JSON that is safe inside `<script>`, by escaping `<` and the Unicode line separators. */
+export const toScriptSafeJson = (data) => JSON.stringify(data)
+    .replaceAll('<', '\\u003c')
+    .replaceAll('\u2028', '\\u2028')
+    .replaceAll('\u2029', '\\u2029');

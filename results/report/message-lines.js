@@ -1,0 +1,38 @@
+/**
+ * The lines of `logs/messages.log`, in the order of their times. A message is listed when it arrives or gets lost.
+ *
+ *     1.204113 n1 -> n2 (0.8 ms) AppendEntries {"term":2}
+ *     1.204190 n1 -x n3 (partition) AppendEntries {"term":2}
+ *     1.204190 n2 : disk append log {"term":2}
+ */
+export const MESSAGE_LOG = 'messages.log';
+const LINE = /^(-?[\d.]+) (\S+) (?:-([>x]) (\S+) \(([^)]*)\)|:) ((\S*).*)$/s;
+/** Parses one line of the message log. Returns undefined if the line is malformed. */
+export const parseMessageLine = (text) => {
+    const match = LINE.exec(text);
+    if (match === null)
+        return undefined;
+    const [, at, from = '', arrow, to, fate = '', rest = '', type = ''] = match;
+    return { at: Number(at) * 1e9, from, to, isLost: arrow === 'x', fate, type, text: rest };
+};
+export const isClient = (name) => /^c\d+$/.test(name);
+/**
+ * Returns a filter that drops repeated messages, such as heartbeats. A message is a repeat if it equals the previous message
+ * of the same type between the same two nodes. Client requests are always kept, except status requests.
+ */
+export const dropRepeats = () => {
+    const last = new Map();
+    return ({ from, to, type, text, isLost }) => {
+        if (to === undefined)
+            return true;
+        const ends = [from, to].filter((name) => !isClient(name));
+        if (ends.length < 2 && !type.startsWith('status'))
+            return true;
+        const link = `${ends} ${type}`;
+        const content = `${isLost} ${text.replaceAll(/"(msg_id|in_reply_to)":\d+/g, '')}`;
+        if (last.get(link) === content)
+            return false;
+        last.set(link, content);
+        return true;
+    };
+};

@@ -1,0 +1,87 @@
+/**
+ * Per-node time series for the charts: clock offsets, and the number of elements that each replica's reads returned. They
+ * are downsampled, so their size does not depend on the length of the run.
+ */
+import { NEMESIS, OK } from '../../checkers/core/history/history.ts';
+import { readObservations } from '../../checkers/shared/fault-events.ts';
+import { findQuiescence } from '../../checkers/shared/quiescence.ts';
+import { printableLine } from './text.ts';
+const NODES_MAX = 12;
+const toSeconds = (ns) => Number((ns / 1e9).toFixed(3));
+/**
+ * Returns each node's clock offset in ms, or undefined if no clock was sampled. Downsamples to at most `limit` points,
+ * keeping the largest offset (by magnitude) of each group of samples.
+ */
+export const clockOffsets = (history, limit) => {
+    const samples = readObservations(history).flatMap((one) => one.kind === 'clock' && typeof one.offsets === 'object' && one.offsets !== null
+        ? [{ time: one.time, offsets: new Map(Object.entries(one.offsets)) }]
+        : []);
+    if (samples.length === 0)
+        return undefined;
+    const names = [...new Set(samples.flatMap(({ offsets }) => [...offsets.keys()]))].toSorted();
+    const size = Math.ceil(samples.length / limit);
+    const groups = Array.from({ length: Math.ceil(samples.length / size) }, (_, n) => samples.slice(n * size, (n + 1) * size));
+    return {
+        x: groups.map(([first]) => toSeconds(first.time)),
+        nodes: names.slice(0, NODES_MAX).map((name) => ({
+            name: printableLine(name, 40),
+            values: groups.map((group) => furthest(group.map(({ offsets }) => offsets.get(name)))),
+        })),
+    };
+};
+/** Returns the finite number with the largest magnitude, or null if there is none. */
+const furthest = (values) => values
+    .filter((value) => typeof value === 'number' && Number.isFinite(value))
+    .reduce((most, ms) => (Math.abs(ms) >= Math.abs(most ?? 0) ? ms : most), null);
+/**
+ * Plots, per node, the size of its latest read of each key, summed over the keys. Undefined if reads do not return lists of
+ * elements or updates, or if only one node was read.
+ */
+export const buildConvergenceSeries = (history, { checkers }, limit) => {
+    const reads = readSizes(history);
+    const sizes = new Map(reads.map(({ node }) => [node, new Map()]));
+    if (sizes.size < 2)
+        return undefined;
+    const names = [...sizes.keys()].toSorted();
+    const step = Math.ceil(reads.length / limit);
+    const x = [];
+    const values = names.map(() => []);
+    reads.forEach(({ timeNs, node, key, size }, at) => {
+        sizes.get(node).set(key, size);
+        if (at % step !== step - 1 && at < reads.length - 1)
+            return;
+        x.push(toSeconds(timeNs));
+        names.forEach((name, number) => {
+            const known = [...sizes.get(name).values()];
+            values[number].push(known.length === 0 ? null : known.reduce((sum, one) => sum + one, 0));
+        });
+    });
+    const rest = findQuiescence(history);
+    const restS = rest < 0 ? undefined : toSeconds(history.columns.time[rest]);
+    const convergenceMs = checkers.eventual?.stats?.convergenceMs;
+    return {
+        x,
+        nodes: names
+            .slice(0, NODES_MAX)
+            .map((name, number) => ({ name: printableLine(name, 40), values: values[number] })),
+        ...(restS === undefined ? {} : { restS }),
+        ...(restS === undefined || typeof convergenceMs !== 'number'
+            ? {}
+            : { agreedS: restS + convergenceMs / 1e3 }),
+    };
+};
+const readSizes = (history) => {
+    const { type, process, f, key, partner, value, time } = history.columns;
+    const read = history.fs.indexOf('read');
+    const reads = [];
+    for (let position = 0; position < history.length; position++) {
+        if (f[position] !== read || type[position] !== OK || process[position] === NEMESIS)
+            continue;
+        const node = history.nodeName(partner[position]) ?? history.nodeName(position);
+        const result = value.at(position);
+        const list = Array.isArray(result) ? result : result?.updates;
+        if (node !== undefined && Array.isArray(list))
+            reads.push({ timeNs: time[position], node, key: key[position], size: list.length });
+    }
+    return reads;
+};

@@ -1,0 +1,19 @@
+/** Arithmetic that reports and their pages share. */
+/** Binary search: returns the first index in [low, high) whose value is at least `wanted`, or `high` if there is none. */
+export const lowerBound = (column, wanted, low = 0, high = column.length) => {
+    let [first, end] = [low, high];
+    while (first < end) {
+        const middle = (first + end) >> 1;
+        if (column[middle] < wanted)
+            first = middle + 1;
+        else
+            end = middle;
+    }
+    return first;
+};
+/** Rounds up to 1, 2 or 5 × 10ⁿ, which makes a readable step for an axis. */
+export const roundStep = (least) => {
+    const power = 10 ** Math.floor(Math.log10(least));
+    const step = [1, 2, 5, 10].find((one) => one * power >= least * (1 - 1e-9)) ?? 10;
+    return Number((step * power).toPrecision(12));
+};

@@ -1,0 +1,34 @@
+/** Packs the first `length` values of each column. The values must be integers. */
+export const packColumns = (columns, length) => {
+    const all = Object.values(columns);
+    const packed = new Uint8Array(length * all.reduce((sum, { BYTES_PER_ELEMENT }) => sum + BYTES_PER_ELEMENT, 0));
+    let start = 0;
+    for (const column of all) {
+        const end = start + length * column.BYTES_PER_ELEMENT;
+        for (let place = 0; place < length; place++) {
+            let rest = column[place];
+            for (let at = start + place; at < end && rest !== 0; at += length) {
+                packed[at] = rest;
+                rest = Math.floor(rest / 256);
+            }
+        }
+        start = end;
+    }
+    return packed;
+};
+/** Unpacks `length` values into each column, starting at row `first`. */
+export const unpackColumns = (packed, columns, first, length) => {
+    let start = 0;
+    for (const column of Object.values(columns)) {
+        const end = start + length * column.BYTES_PER_ELEMENT;
+        for (let place = 0; place < length; place++) {
+            let at = end - length + place;
+            // The highest byte has the sign.
+            let number = (packed[at] << 24) >> 24;
+            for (at -= length; at >= start; at -= length)
+                number = number * 256 + packed[at];
+            column[first + place] = number;
+        }
+        start = end;
+    }
+};

@@ -1,0 +1,140 @@
+import { lowerBound } from './numbers.ts';
+import { formatAssignment, formatPoll, narrowPolls } from './polls.ts';
+import { formatDuration, formatSeconds, formatValue, pluralize, printableLine } from './text.ts';
+import { findFocus, formatTransaction } from './transactions.ts';
+/** Leader changes this long before or after a proof count as related to it. */
+const BEFORE_NS = 2e9;
+const AFTER_NS = 5e9;
+const LABEL_WIDTH = 40;
+/**
+ * Builds an anomaly's proof with at most `limit` operations and about `width` characters per value. `stuck` is the
+ * `index` of the operation that cannot be linearized, if known.
+ */
+export const buildProof = (history, anomaly, events, { limit, width, stuck, }) => {
+    const all = [...new Set(anomaly.ops)]
+        .sort((a, b) => a - b)
+        .flatMap((index) => operationAt(history, index) ?? []);
+    const wrong = all.find(({ invoke }) => invoke.index === stuck) ??
+        findWrongRead(all) ??
+        (BLAMES_LAST.includes(anomaly.type) ? all.at(-1) : undefined);
+    // When truncating the proof, always keep the contradicting operation and the last operation (often the final read).
+    const chosen = new Set([...new Set([wrong ?? all.at(-1), all.at(-1), ...all])].slice(0, limit));
+    const shown = narrowPolls(all.filter((one) => chosen.has(one)));
+    const operations = shown.map((operation) => {
+        const view = operationView(history, operation, width, findFocus(operation, shown, anomaly));
+        const missing = view.index === wrong?.invoke.index ? findMissing(operation, all, anomaly) : undefined;
+        return missing === undefined ? view : { ...view, value: missing, shortValue: missing };
+    });
+    // An anomaly such as a crash has a time instead of operations.
+    const moment = anomaly.time === undefined ? [] : [anomaly.time];
+    const first = Math.min(...moment, ...all.map(({ invoke }) => invoke.time));
+    const last = Math.max(...moment, ...all.map(({ invoke, completion }) => completion?.time ?? invoke.time));
+    // Include every fault from the first invocation to the last completion. The fault that loses a write often starts after
+    // the write is acknowledged and heals before the next read.
+    const active = events.faults.filter(({ fromNs, toNs }) => fromNs <= last && toNs >= first);
+    const isQuiet = active.length === 0 && all.length + moment.length > 0;
+    return {
+        anomaly,
+        /** The operations in invocation order. A truncated proof has the first few, the contradicting one and the last. */
+        operations,
+        /** The `index` of the operation that contradicts the others, if a single one does. */
+        wrong: wrong?.invoke.index,
+        /** The number of decimals needed to tell the operations' start and end times apart. */
+        digits: digitsFor(operations),
+        /** False if the operations' times are only positions in a guessed order. */
+        hasRealTime: history.hasRealTime,
+        /** How many operations the checker named. */
+        total: all.length,
+        /** From the earliest active fault or operation to the end of the last operation, in ns. */
+        span: [Math.min(first, ...active.map(({ fromNs }) => fromNs)), last],
+        active,
+        /** If none was active: the last fault before the first operation. */
+        lastBefore: isQuiet ? events.faults.findLast(({ toNs }) => toNs < first) : undefined,
+        /** Leader changes during or near the proof or its active faults. */
+        leaderChanges: events.leaderChanges.filter(({ timeNs }) => (first - BEFORE_NS <= timeNs && timeNs <= last + AFTER_NS) ||
+            active.some(({ fromNs, toNs }) => fromNs <= timeNs && timeNs <= toNs + AFTER_NS)),
+    };
+};
+/** Anomalies whose proof ends with the contradicting operation, whatever that operation's `f` is. */
+const BLAMES_LAST = ['stale-read', 'lost', 'duplicated', 'phantom', 'read-your-writes'];
+/** Operations that only observe the system's state. */
+const READ = /^(read|get|poll|scan|dequeue|drain|contains|peek)$/;
+/** Returns the successful read that completed last. A proof is minimal, so that read contradicts the other operations. */
+const findWrongRead = (operations) => operations
+    .filter(({ invoke, outcome }) => outcome === 'ok' && READ.test(invoke.f))
+    .toSorted((a, b) => a.completion.index - b.completion.index)
+    .at(-1);
+/**
+ * Finds an element of the anomaly that is missing from a read. The report names that element, because nobody can spot its
+ * absence in a list of thousands.
+ */
+const findMissing = ({ completion }, all, { elements = [] }) => {
+    const read = completion?.value;
+    if (!Array.isArray(read))
+        return undefined;
+    const missing = elements.find((element) => all.some(({ invoke }) => invoke.value === element) && !read.includes(element));
+    return missing === undefined
+        ? undefined
+        : `without ${formatValue(missing, 24)} (${pluralize(read.length, 'item')})`;
+};
+const digitsFor = (operations) => {
+    const ends = new Set(operations.flatMap(({ fromNs, toNs }) => [fromNs, toNs ?? fromNs]));
+    const areDistinct = (digits) => new Set([...ends].map((ns) => formatSeconds(ns, digits))).size === ends.size;
+    return [3, 4, 5].find(areDistinct) ?? 6;
+};
+/** The operation whose invocation has this `index`. O(log events). */
+export const operationAt = (history, index) => {
+    const place = lowerBound(history.columns.index, index);
+    if (history.columns.index[place] !== index)
+        return undefined;
+    const { type, process } = history.event(place);
+    return type === 'invoke' && process !== 'nemesis' ? history.operation(place) : undefined;
+};
+/** Formats an operation, truncating its value to about `width` characters. */
+export const operationView = (history, { invoke, completion, outcome }, width, focus) => ({
+    index: invoke.index,
+    process: invoke.process,
+    f: printableLine(invoke.f, 24),
+    key: invoke.key === undefined ? '' : printableLine(String(invoke.key), 24),
+    // A read is invoked with null; a write may complete without a value.
+    value: valueText(invoke.f, completion?.value ?? invoke.value, width, focus),
+    /** A transaction's value, shortened for the labels of drawings. Undefined for other operations. */
+    shortValue: formatTransaction(completion?.value ?? invoke.value, LABEL_WIDTH, focus),
+    outcome,
+    error: printableLine(completion?.error ?? '', 80),
+    /** The node that served the operation if the client reported it, and otherwise the client's own node. */
+    node: printableLine(completion?.servedBy ?? invoke.node ?? completion?.node ?? '', 24),
+    /** False if the history has no timestamps. `fromNs` and `toNs` then only give the order of events. */
+    isTimed: history.timed,
+    fromNs: invoke.time,
+    /** The completion time. Undefined if the operation never completed. */
+    toNs: completion?.time,
+});
+/** The columns of a table of operations, on the console and on the page. */
+export const operationHeaders = [
+    'time s',
+    'process',
+    'f',
+    'key',
+    'value',
+    'outcome',
+    'node',
+    'took',
+];
+/** The cells for times are empty if the history has no timestamps. Tables omit empty columns. */
+export const formatOperationCells = ({ isTimed, fromNs, toNs, process, f, key, value, outcome, error, node }, digits) => [
+    isTimed ? formatSeconds(fromNs, digits) : '',
+    String(process),
+    f,
+    key,
+    value,
+    error === '' ? outcome : `${outcome}: ${error}`,
+    node,
+    toNs === undefined ? 'never' : isTimed ? formatDuration((toNs - fromNs) / 1e6) : '',
+];
+const valueText = (f, value, width, focus) => {
+    const text = f === 'assign' ? formatAssignment(value) : formatPoll(value);
+    if (text !== undefined)
+        return printableLine(text, width);
+    return formatTransaction(value, width, focus) ?? formatValue(value, width);
+};

@@ -1,0 +1,108 @@
+import { readEpisodes, readObservations, readSkippedEpisodes, } from '../../checkers/shared/fault-events.ts';
+import { formatSeconds, formatValue, pluralize, printableLine } from './text.ts';
+/** O(events). */
+export const readRunEvents = (history) => {
+    const endNs = history.length === 0 ? 0 : history.columns.time[history.length - 1];
+    const faults = readEpisodes(history).map((episode) => faultView(episode, endNs));
+    const seen = readObservations(history);
+    const skipped = readSkippedEpisodes(history).map(({ fault, episode, reason }) => ({
+        name: faultName(fault, episode),
+        reason: printableLine(reason),
+    }));
+    const leaders = seen.flatMap((one) => one.kind === 'primaries' && Array.isArray(one.primaries)
+        ? [
+            {
+                timeNs: one.time,
+                leaders: one.primaries.map((node) => printableLine(String(node), 40)),
+            },
+        ]
+        : []);
+    const recoveries = seen.flatMap((one) => one.kind === 'recovered' && typeof one.afterMs === 'number' ? [one.afterMs] : []);
+    return {
+        isRecorded: faults.length + skipped.length + seen.length > 0,
+        faults,
+        skipped,
+        leaders,
+        leaderChanges: leaderChanges(leaders, faults),
+        phases: seen.flatMap((one) => one.kind === 'phase'
+            ? [{ timeNs: one.time, phase: printableLine(String(one.phase), 20) }]
+            : []),
+        recoveryMs: recoveries.at(-1),
+        warnings: seen.flatMap((one) => one.kind === 'warning'
+            ? [`${formatSeconds(one.time, 1)} s: ${printableLine(String(one.message))}`]
+            : []),
+    };
+};
+/** Formats the number of leader changes: `2 leader changes`, or `leader changes unknown`. */
+export const countLeaderChanges = ({ leaders, leaderChanges }) => leaders.length > 0 ? pluralize(leaderChanges.length, 'leader change') : 'leader changes unknown';
+/** Returns a sentence such as `leader changed r1 → r3 at 14.2 s, during partition #1 (r1)`. */
+export const describeLeaderChange = ({ timeNs, from, to, during }) => `leader changed ${from.join(' + ')} → ${to.join(' + ')} at ${formatSeconds(timeNs, 1)} s` +
+    (during === undefined ? '' : `, during ${during}`);
+/** Returns a description such as `partition #2 on n2 (isolate primary) from 24.0 to 30.1 s`. */
+export const describeFault = ({ name, targets, planned, fromNs, healedNs }) => {
+    const plan = planned === '' ? '' : ` (${planned})`;
+    const from = `${name} on ${targets}${plan} from ${formatSeconds(fromNs, 1)}`;
+    return healedNs === undefined
+        ? `${from} s, never healed`
+        : `${from} to ${formatSeconds(healedNs, 1)} s`;
+};
+/** `partition #2`. Reports number episodes from 1; the history numbers them from 0. */
+const faultName = (fault, episode) => `${printableLine(fault, 40)} #${Number(episode) + 1}`;
+const faultView = (episode, endNs) => {
+    const nodes = Array.isArray(episode.targets)
+        ? episode.targets.map((t) => printableLine(String(t)))
+        : [];
+    const { installedAt, installMs, error } = episode;
+    return {
+        name: faultName(episode.fault, episode.episode),
+        nodes,
+        /** The nodes as text. */
+        targets: nodes.join(', ') || 'no node',
+        /** The fault as planned, before roles were resolved to nodes: `isolate primary`. */
+        planned: describePlan(episode.planned),
+        installed: installedAt !== undefined,
+        /** Whether evidence shows that the fault took effect. */
+        shown: installedAt !== undefined && episode.evidence?.held === true,
+        installMs: typeof installMs === 'number' ? installMs : undefined,
+        /** Undefined if no evidence shows that the fault was healed. */
+        healedNs: episode.healedAt,
+        /** `fromNs` is when the fault was requested. `toNs` is when it was healed, or else the end of the history. */
+        fromNs: episode.requestedAt,
+        toNs: episode.healedAt ?? endNs,
+        evidence: describeEvidence(episode.evidence) ??
+            (error === undefined ? 'no evidence recorded' : `not installed: ${printableLine(error)}`),
+        healEvidence: describeEvidence(episode.healEvidence) ?? '',
+    };
+};
+const describeEvidence = (evidence) => {
+    if (typeof evidence?.summary !== 'string')
+        return undefined;
+    return `${evidence.held ? '' : 'NOT SHOWN: '}${printableLine(evidence.summary)}`;
+};
+/** Formats a fault's plan, such as `halves, left n1 n2, right n3`. String fields come first; other fields follow with their names. */
+const describePlan = (plan) => {
+    if (typeof plan !== 'object' || plan === null || Array.isArray(plan))
+        return typeof plan === 'string' ? printableLine(plan, 80) : formatValue(plan, 80);
+    const texts = [];
+    const others = [];
+    for (const [name, value] of Object.entries(plan)) {
+        if (typeof value === 'string')
+            texts.push(printableLine(value, 40));
+        else if (Array.isArray(value) && value.every((item) => typeof item === 'string'))
+            others.push(`${printableLine(name, 24)} ${printableLine(value.join(' '), 60)}`);
+        else
+            others.push(`${printableLine(name, 24)} ${formatValue(value, 60)}`);
+    }
+    return printableLine([texts.join(' '), ...others].filter((part) => part !== '').join(', '), 120);
+};
+/** Finds the leader changes. Periods without a leader are ignored, so re-electing the same leader is not a change. */
+const leaderChanges = (sightings, faults) => {
+    const seen = sightings.filter(({ leaders }) => leaders.length > 0);
+    return seen.flatMap(({ timeNs, leaders: to }, at) => {
+        const from = seen[at - 1]?.leaders;
+        if (from === undefined || to.every((node) => from.includes(node)))
+            return [];
+        const fault = faults.findLast(({ fromNs, toNs }) => fromNs <= timeNs && timeNs <= toNs);
+        return [{ timeNs, from, to, during: fault && `${fault.name} (${fault.targets})` }];
+    });
+};

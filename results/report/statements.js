@@ -1,0 +1,27 @@
+import { findObservations } from '../../checkers/shared/fault-events.ts';
+import { pluralize, printableLine } from './text.ts';
+const STATEMENTS_MAX = 24;
+const LINE_MAX = 1000;
+/** Returns a group of lines for each operation that has statements, then one with the definitions. O(events). */
+export const listSentStatements = (history, operations) => {
+    const sent = new Map(findObservations(history, 'sent').map((one) => [one.operation, one.statements]));
+    const groups = operations.flatMap(({ index, process }) => {
+        const statements = sent.get(index);
+        if (!Array.isArray(statements) || statements.length === 0)
+            return [];
+        const texts = statements
+            .slice(0, STATEMENTS_MAX)
+            .map((text) => printableLine(String(text), LINE_MAX));
+        const more = statements.length - texts.length;
+        if (more > 0)
+            texts.push(`and ${pluralize(more, 'more statement')} in the history`);
+        return [{ heading: `operation ${index} of process ${process} sent`, texts }];
+    });
+    const words = new Set(groups.flatMap(({ texts }) => texts.flatMap((text) => text.split(/\W+/))));
+    const definitions = findObservations(history, 'setup')
+        .flatMap((one) => Object.entries(Object(one.definitions)))
+        .flatMap(([name, text]) => (words.has(name) ? [printableLine(String(text), 2 * LINE_MAX)] : []));
+    if (definitions.length === 0)
+        return groups;
+    return [...groups, { heading: 'the run began with', texts: definitions }];
+};

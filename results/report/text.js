@@ -1,0 +1,94 @@
+/**
+ * Formats values, times and numbers for reports. Values come from the tested system and are untrusted. The output is always
+ * one printable line of bounded length, so it cannot move a terminal's cursor or hide or reorder adjacent text. It is not
+ * HTML-escaped: pages must insert it as text.
+ */
+/** Formats a value as JSON-like text of about `max` characters at most. A truncated string or list shows its full size. */
+export const formatValue = (value, max = 60) => {
+    if (typeof value === 'string')
+        return quoted(value, max);
+    if (Array.isArray(value))
+        return list(value, max);
+    if (typeof value === 'object' && value !== null)
+        return record(value, max);
+    return clip(String(value ?? null), max);
+};
+/** Turns untrusted text (an error, a summary, a name) into one printable line of at most `max` characters. */
+export const printableLine = (text, max = 500) => clip(printable(cut(text, max)), max);
+/** Returns the number of leading spaces, up to 40. */
+export const countLeadingSpaces = (text) => /^ {0,40}/.exec(text)[0].length;
+/** 4021 → `4,021`. */
+export const formatCount = (n) => n.toLocaleString('en-US');
+/** `1 fault`, `6 faults`, `no faults`. */
+export const pluralize = (n, noun, plural = `${noun}s`) => `${n === 0 ? 'no' : formatCount(n)} ${n === 1 ? noun : plural}`;
+/** Nanoseconds since the run began as seconds: `14.203`. */
+export const formatSeconds = (ns, digits = 3) => (ns / 1e9).toFixed(digits);
+/** A duration in ms with three significant digits and its unit: `0.87 ms`, `12.4 ms`, `5.00 s`. */
+export const formatDuration = (ms) => {
+    if (ms >= 60000)
+        return `${(ms / 60000).toFixed(1)} min`;
+    if (ms >= 1000)
+        return `${(ms / 1000).toPrecision(3)} s`;
+    return ms >= 100 ? `${Math.round(ms)} ms` : `${ms.toPrecision(ms < 1 ? 2 : 3)} ms`;
+};
+/** `a`, `a and b`, `a, b and c`. */
+export const formatList = (items) => new Intl.ListFormat('en-GB').format(items);
+/** Control, invisible and bidirectional characters, lone surrogates, and line separators. */
+const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
+const printable = (text) => text.replace(UNPRINTABLE, (character) => {
+    if (character === '\n')
+        return '\\n';
+    if (character === '\t')
+        return '\\t';
+    if (character === '\r')
+        return '\\r';
+    const code = character.codePointAt(0).toString(16);
+    return code.length > 4 ? `\\u{${code}}` : `\\u${code.padStart(4, '0')}`;
+});
+/** Takes a prefix without splitting a surrogate pair, so that later steps never scan a huge string. */
+const cut = (text, max) => {
+    const part = text.slice(0, max + 1);
+    return text.length > part.length && /[\ud800-\udbff]$/.test(part) ? part.slice(0, -1) : part;
+};
+const clip = (text, max) => {
+    const characters = [...text];
+    return characters.length > max ? `${characters.slice(0, max - 1).join('')}…` : text;
+};
+const quoted = (text, max) => {
+    const size = text.length > max ? `… ${formatCount(text.length)} characters` : '';
+    const room = Math.max(8, max - size.length - 2);
+    const part = printable(cut(text, room).replaceAll(/["\\]/g, '\\$&'));
+    return `"${clip(part, room)}"${size}`;
+};
+/** Formats as many items as fit, followed by the total count if some were omitted. */
+const list = (items, max) => {
+    const parts = [];
+    let room = max - 2;
+    for (const item of items) {
+        const part = inner(item, room, max);
+        if (part.length + 2 > room - (parts.length + 1 < items.length ? 12 : 0))
+            break;
+        parts.push(part);
+        room -= part.length + 2;
+    }
+    if (parts.length === items.length)
+        return `[${parts.join(', ')}]`;
+    return `[${[...parts, '…'].join(', ')}] ${formatCount(items.length)} items`;
+};
+/** Formats a nested value in at most half the width. At the minimum width objects become `…`, which bounds the recursion. */
+const inner = (item, room, max) => max <= NARROWEST && typeof item === 'object' && item !== null
+    ? '…'
+    : formatValue(item, Math.max(NARROWEST, Math.min(room, max >> 1)));
+const NARROWEST = 8;
+const record = (value, max) => {
+    const parts = [];
+    let room = max - 2;
+    for (const [name, item] of Object.entries(value)) {
+        const part = `${printableLine(name, 24)}: ${inner(item, room, max)}`;
+        if (part.length + 2 > room)
+            return `{${[...parts, '…'].join(', ')}}`;
+        parts.push(part);
+        room -= part.length + 2;
+    }
+    return `{${parts.join(', ')}}`;
+};

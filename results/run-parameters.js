@@ -1,0 +1,209 @@
+/**
+ * The parameters of a run, each declared once. This table generates the options of `schism test`, `hunt` and `campaign`, the
+ * entries of `schism.config.ts`, the fields of `run.json` and of findings, the command that repeats a run, and the table in
+ * docs/guides/ci.md. Files have the same limits as the command line.
+ *
+ * To add a parameter, add an entry here and read `run.NAME` where it takes effect.
+ */
+import { parseOption } from '../checkers/core/options.ts';
+/** The backends that can execute a run. `--hosts` implies its backend; `--cluster` selects the others. */
+export const clusterNames = ['docker', 'sim', 'vm', 'lockstep', 'programs', 'hosts'];
+export const MAX_SEED = 2 ** 31 - 1;
+export const MAX_NODES = 5000;
+const clientPlacements = ['spread', 'pairs', 'together'];
+/** Returns the index of the node that a client connects to, among the nodes that serve clients. */
+export const placeClient = (client, placement, nodes) => {
+    const place = { spread: client, pairs: Math.floor(client / 2), together: 0 };
+    return place[placement] % nodes;
+};
+const latencyLimit = { type: 'duration', summary: '', unit: 'ms', min: 0, max: 86400000 };
+/** Parses `p50=400ms,max=1s` into ms by quantile; a bare duration is the maximum. Undefined if the text is malformed. */
+export const parseLatencyGoals = (text) => {
+    const goals = text.split(',').map((part) => {
+        const [, quantile = 'max', limit = ''] = /^(?:(p50|p99|max)=)?([\d.]+m?s)$/.exec(part.replace('median', 'p50')) ?? [];
+        const parsed = parseOption(latencyLimit, limit);
+        return [quantile, 'value' in parsed ? parsed.value : undefined];
+    });
+    return goals.some(([, ms]) => ms === undefined) ? undefined : Object.fromEntries(goals);
+};
+/** All run parameters, in the order in which the repeat command lists them. A duration's name ends with its unit. */
+export const runParameters = {
+    workload: {
+        type: 'text',
+        summary: 'what clients do: a workload from "schism list", or a file such as ./my-workload.ts',
+        alias: 'w',
+        usually: 'the first one that the system supports',
+    },
+    promise: {
+        type: 'text',
+        summary: 'guarantee to check, such as linearizable, eventual or snapshot-isolation',
+        usually: "the vendor's; for your own system linearizable",
+    },
+    template: {
+        type: 'text',
+        summary: 'predefined fault schedule: NAME or NAME:key=value,… (see "schism list"), or your file',
+        alias: 't',
+    },
+    lenientFaults: {
+        type: 'flag',
+        summary: 'continue with a warning if a fault has no effect',
+        default: false,
+    },
+    faults: {
+        type: 'text',
+        summary: 'faults to inject, or your files with faults, separated by commas; none for a quiet run',
+        alias: 'f',
+        usually: 'none',
+    },
+    faultIntervalS: {
+        type: 'duration',
+        unit: 's',
+        min: 0.1,
+        max: 3600,
+        summary: 'mean length of a fault; the pauses between faults are a little shorter',
+        usually: '8s, less in short runs',
+    },
+    cluster: {
+        type: 'choice',
+        choices: ['docker', 'sim', 'vm', 'lockstep', 'programs'],
+        summary: 'docker; sim to simulate a reference system; lockstep for processes on virtual time; ' +
+            'vm for containers in a machine that replays exactly; programs for --program in real time',
+        usually: 'docker if an engine answers; for --program, lockstep if it works here',
+    },
+    nodes: {
+        type: 'integer',
+        min: 1,
+        max: MAX_NODES,
+        summary: 'number of nodes',
+        usually: "the system's own",
+    },
+    timeLimitS: {
+        type: 'duration',
+        unit: 's',
+        min: 1,
+        max: 86400,
+        summary: 'duration of a run, such as 90s or 5m',
+        default: 60,
+    },
+    quietTimeS: {
+        type: 'duration',
+        unit: 's',
+        min: 1,
+        max: 86400,
+        summary: 'time without faults at the end of a run, in which the system must recover',
+        usually: 'none',
+    },
+    rate: {
+        type: 'number',
+        min: 0,
+        max: 1000000,
+        summary: 'operations per second, for all clients together',
+        default: 200,
+    },
+    concurrency: {
+        type: 'integer',
+        min: 1,
+        max: 10000,
+        summary: 'number of concurrent clients',
+        default: 10,
+    },
+    placement: {
+        type: 'choice',
+        choices: clientPlacements,
+        summary: 'nodes that clients use: spread (one node after the other), pairs (every two clients share a node) or ' +
+            'together (all use the first node)',
+        default: 'spread',
+    },
+    operationTimeoutMs: {
+        type: 'duration',
+        unit: 'ms',
+        min: 10,
+        max: 3600000,
+        summary: 'timeout of an operation; after it the outcome is unknown',
+        default: 3000,
+    },
+    recoveryTimeoutMs: {
+        type: 'duration',
+        unit: 'ms',
+        min: 100,
+        max: 3600000,
+        summary: 'time in which the system must serve again at the end of a run',
+        usually: '60s for most systems, 30s for programs',
+    },
+    systemVersion: {
+        type: 'text',
+        summary: 'version of the system (see "schism list"), for all nodes or by node: n1=3.4.23,n2=3.5.30',
+        usually: "the system's usual one",
+    },
+    image: {
+        type: 'text',
+        summary: 'container image to test, for all nodes or by node',
+        usually: 'built from Debian packages',
+    },
+    assertions: {
+        type: 'choice',
+        choices: ['on', 'off'],
+        summary: 'whether to check the assertions inside the system',
+        usually: 'on',
+    },
+    expect: {
+        type: 'text',
+        summary: 'violation[:ANOMALY,…]: succeed only if a run finds this, and no other anomaly',
+    },
+    expectLatency: {
+        type: 'text',
+        summary: 'limits for the latency, such as p50=400ms,max=1s; for broadcast and g-set: the stable latency',
+    },
+    expectMessagesPerOp: {
+        type: 'number',
+        min: 0,
+        max: 1000000,
+        summary: 'with --program: limit for the messages between servers per operation',
+    },
+    expectAvailability: {
+        type: 'number',
+        min: 0,
+        max: 1,
+        summary: 'share of the operations that must get an answer, from 0 to 1',
+    },
+    seed: {
+        type: 'integer',
+        min: 0,
+        max: MAX_SEED,
+        summary: 'seed of all random choices; with several runs, that of the first',
+        usually: 'random',
+    },
+};
+export const parameterNames = Object.keys(runParameters);
+/** Parsers for the text parameters that have their own syntax. */
+const grammars = {
+    faults: (text) => ({ value: text.split(',').filter((name) => name !== '' && name !== 'none') }),
+    expect: (text) => /^violation(:|$)/.test(text)
+        ? { value: text.slice('violation:'.length) }
+        : { problem: 'expected violation or violation:ANOMALY' },
+    expectLatency: (text) => parseLatencyGoals(text) === undefined
+        ? { problem: 'expected limits such as p50=400ms,p99=500ms,max=1s' }
+        : { value: text },
+};
+/** Parses what a user wrote on the command line or in a configuration. Never throws. */
+export const parseParameter = (name, text) => {
+    const parsed = parseOption(runParameters[name], text);
+    return 'problem' in parsed ? parsed : (grammars[name]?.(text) ?? parsed);
+};
+export const toConfigName = (name) => (name === 'systemVersion' ? 'version' : name.replace(/(Ms|S)$/, ''));
+/** The name of the option on the command line, without its dashes. */
+export const toOptionName = (name) => toConfigName(name).replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+/** The command-line arguments that set these parameters. `--expect` is omitted, because it does not affect the run. */
+export const formatParameters = (parameters) => parameterNames.flatMap((name) => {
+    const value = parameters[name];
+    if (value === undefined || value === false || name === 'expect')
+        return [];
+    if (name === 'assertions' && value === 'on')
+        return [];
+    const option = `--${toOptionName(name)}`;
+    if (value === true)
+        return [option];
+    if (Array.isArray(value))
+        return value.length === 0 ? [] : [option, value.join(',')];
+    return [option, String(name.endsWith('Ms') ? Number(value) / 1000 : value)];
+});

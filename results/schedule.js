@@ -1,0 +1,193 @@
+/**
+ * Fault schedules as data: the planned schedule (`run.json`, `--plan FILE`) and the executed one (`executed.json`). A
+ * planned episode begins at a time or on a trigger, and may target a role. The executed schedule has the actual times and
+ * nodes instead, plus the evidence, so replaying it depends on no random choice or trigger.
+ */
+import { z } from 'zod';
+const json = z.json();
+const count = z.number().int().positive();
+/** `plus` is the delay after the trigger fires; `within` is the timeout for the trigger. Both are in seconds. */
+const triggerTiming = {
+    plus: z.number().nonnegative().exactOptional(),
+    within: z.number().positive().exactOptional(),
+};
+/** An event that an episode can wait for. For `when`, counting begins with the main phase. */
+export const trigger = z.union([
+    /** Fires when this many operations have been acknowledged, counted over all clients. */
+    z.strictObject({ after: z.strictObject({ ok: count }), ...triggerTiming }),
+    z.discriminatedUnion('on', [
+        /** The leader changes for the nth time (default 1). */
+        z.strictObject({
+            on: z.literal('leader-change'),
+            nth: count.exactOptional(),
+            ...triggerTiming,
+        }),
+        /** A node logs a line that matches the regular expression, for the nth time (default 1). */
+        z.strictObject({
+            on: z.literal('log'),
+            pattern: z.string().min(1),
+            nth: count.exactOptional(),
+            node: z.string().exactOptional(),
+            role: z.string().exactOptional(),
+            ...triggerTiming,
+        }),
+        /** A node sends a message, or has handled one, for the nth time (default 1). The other fields select the messages that count. */
+        z.strictObject({
+            on: z.enum(['send', 'receive']),
+            type: z.string().min(1).exactOptional(),
+            /** Between nodes only: the process has not sent (or received) this type for half a second, or ever. */
+            rare: z.literal(true).exactOptional(),
+            /** The node sends while a sync is in progress, or the received message has caused unsynced writes. */
+            unsynced: z.literal(true).exactOptional(),
+            nth: count.exactOptional(),
+            node: z.string().exactOptional(),
+            role: z.string().exactOptional(),
+            ...triggerTiming,
+        }),
+        /** Another episode, given by its name or its index (from 0), was installed or healed. */
+        z.strictObject({
+            on: z.enum(['installed', 'healed']),
+            episode: z.union([z.string(), z.number().int().nonnegative()], {
+                error: 'expected the name of an episode or its place in the list (from 0)',
+            }),
+            ...triggerTiming,
+        }),
+    ], { error: 'expected one of leader-change, log, send, receive, installed, healed' }),
+]);
+/** Names the event, as in `the receipt of a rare message by n1 with unsynced writes`. */
+export const describeMessageTrigger = (wanted) => [
+    wanted.on === 'send' ? 'the sending of' : 'the receipt of',
+    wanted.nth === undefined ? 'a' : undefined,
+    wanted.rare && 'rare',
+    wanted.type,
+    wanted.nth === undefined ? 'message' : `message number ${wanted.nth}`,
+    (wanted.node ?? wanted.role) && `by ${wanted.node ?? wanted.role}`,
+    wanted.unsynced && 'with unsynced writes',
+]
+    .filter(Boolean)
+    .join(' ');
+/** One planned fault. It begins at `at` (seconds from the start of the main phase) or on the trigger `when`. */
+export const plannedEpisode = z
+    .strictObject({
+    /** Lets triggers of other episodes refer to this one, and labels it for people. */
+    name: z.string().min(1).exactOptional(),
+    at: z.number().nonnegative().exactOptional(),
+    when: trigger.exactOptional(),
+    /** The duration in seconds; with `until`, the maximum duration. */
+    for: z.number().positive(),
+    /** A trigger that ends the episode early. It counts only events after the fault was injected. */
+    until: trigger.exactOptional(),
+    /**
+     * Aims the fault at an event. It then begins at the first such event after `at`, and still ends at `at` + `for`. The plan may
+     * target `$node`, where the event happened, and `$peer`, the other end of its message.
+     */
+    aim: trigger.exactOptional(),
+    /** The maximum duration of an aimed fault, in seconds from its injection. */
+    lasts: z.number().positive().exactOptional(),
+    fault: z.string(),
+    plan: json,
+    /** The clients of the targets make no new calls until this many seconds after the start of the episode. */
+    idleClients: z.number().positive().exactOptional(),
+})
+    .refine(({ at, aim }) => aim === undefined || at !== undefined, {
+    error: 'found "aim" without "at": expected the time (s) from which to wait for the event',
+})
+    .refine(({ aim, lasts }) => lasts === undefined || aim !== undefined, {
+    error: 'found "lasts" without "aim": expected only "for"',
+})
+    .refine(({ at, when }) => (at === undefined) !== (when === undefined), {
+    error: 'expected exactly one of "at" (s) and "when" (a trigger)',
+});
+/** An interval without faults, in seconds from the start of the main phase. */
+const quietWindow = z.strictObject({ at: z.number().nonnegative(), for: z.number().positive() });
+/** A call that a client thread makes at `at` (seconds from the start of the main phase), or as soon as it is free after that. */
+const plannedCall = z.strictObject({
+    at: z.number().nonnegative(),
+    thread: z.number().int().nonnegative(),
+    f: z.string(),
+    key: z.union([z.string(), z.number()]).exactOptional(),
+    // Reject a field named `toString`. It would hide the method, so clients and checkers could not convert the value to text.
+    value: json.refine((value) => !JSON.stringify(value).includes('"toString":'), {
+        error: 'found a field "toString": expected another name',
+    }),
+});
+/** A fault schedule, as `--plan FILE` reads it and `run.json` keeps it. */
+export const schedule = z.strictObject({
+    system: z.string().exactOptional(),
+    quiet: z.array(quietWindow).exactOptional(),
+    /** In a simulation, latencies and timeouts depend on the seed and the time, not on earlier events. The minimizer sets this. */
+    randomness: z.literal('by-time').exactOptional(),
+    episodes: z.array(plannedEpisode),
+    /** Explicit client calls, which replace those that the workload would generate. */
+    calls: z.array(plannedCall).exactOptional(),
+});
+const evidence = z.object({
+    held: z.boolean(),
+    summary: z.string(),
+    details: json.exactOptional(),
+    changesNothing: z.literal(true).exactOptional(),
+});
+/** The event that has fired a trigger, as far as it is known. */
+const firedTrigger = z.object({
+    node: z.string().exactOptional(),
+    peer: z.string().exactOptional(),
+    /** The type of the message. */
+    type: z.string().exactOptional(),
+    /** The number of unsynced writes. */
+    unsynced: z.number().exactOptional(),
+});
+const common = {
+    /** The episode's index in the planned schedule, from 0. */
+    episode: z.number().int().nonnegative(),
+    fault: z.string(),
+    planned: plannedEpisode,
+};
+/** The result of one planned episode. */
+export const executedEpisode = z.union([
+    z.object({
+        ...common,
+        /** `at` is when the fault was requested, and `for` is the time until its healing was requested; in seconds. */
+        at: z.number(),
+        for: z.number(),
+        /** The fault's settings, with roles such as `leader` replaced by node names. */
+        plan: json,
+        /** The event that an aimed fault has hit. */
+        event: firedTrigger.exactOptional(),
+        targets: z.array(z.string()),
+        done: json,
+        installMs: z.number(),
+        evidence,
+        healMs: z.number(),
+        healEvidence: evidence,
+    }),
+    /** The episode never began; `skipped` is the reason. */
+    z.object({ ...common, skipped: z.string() }),
+]);
+/** `executed.json` in a run's folder. */
+export const executedSchedule = z.object({
+    version: z.literal(1),
+    run: z.string(),
+    system: z.string(),
+    seed: z.number().int(),
+    timeLimitS: z.number(),
+    executed: z.array(executedEpisode),
+});
+/**
+ * A schedule that replays the executed one with its actual times and nodes. Episodes that had no effect are omitted.
+ * Aimed episodes stay as they were planned, because a rounded time would miss the event.
+ */
+export const toReplaySchedule = ({ system, timeLimitS, executed }) => ({
+    system,
+    episodes: executed.flatMap((episode) => {
+        if ('skipped' in episode || !episode.evidence.held)
+            return [];
+        const { at, fault, plan, planned } = episode;
+        if (planned.aim !== undefined)
+            return [planned];
+        // A fault that lasted to the end of the main phase was healed slightly later, so clamp its length.
+        const length = Math.min(episode.for, Math.round(100 * (timeLimitS - at)) / 100);
+        const name = planned.name === undefined ? {} : { name: planned.name };
+        const idle = planned.idleClients === undefined ? {} : { idleClients: planned.idleClients };
+        return length > 0 ? [{ ...name, at, for: length, fault, plan, ...idle }] : [];
+    }),
+});

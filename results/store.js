@@ -1,0 +1,218 @@
+/**
+ * The store keeps each run in its own folder. `run.json` and `verdict.json` are written atomically (to a temporary file,
+ * then renamed). Only `history.jsonl` can be incomplete: events are appended as they happen, so that a killed controller
+ * leaves a history that can still be checked. Files are validated when they are read back.
+ *
+ * All I/O is synchronous on purpose. The folder and the verdict are written once per run, and the history is flushed every
+ * few milliseconds, so asynchronous writes would only queue up.
+ */
+import { accessSync, closeSync, constants, existsSync, ftruncateSync, lstatSync, mkdirSync, openSync, readdirSync, rmSync, writeFileSync, writeSync, } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { linkFolder, replaceFile, replaceLink } from './platform.ts';
+/** The store cannot be used as asked. `message` is one line that names the file and, if any, the field. */
+export class StoreError extends Error {
+    name = 'StoreError';
+}
+/** The disk has failed or is full. Unlike a wrong path, this is not the user's mistake. */
+export class DiskError extends StoreError {
+}
+const DISK_FAILURES = ['ENOSPC', 'EDQUOT', 'EFBIG', 'EIO'];
+/** The store used unless another is named: `results/runs` in the current directory. */
+export const DEFAULT_STORE = 'results/runs';
+/** Folders in a store that are not runs. */
+export const storeFolders = {
+    campaigns: 'campaigns',
+    ci: 'ci',
+    bisect: 'bisect',
+    checks: 'checks',
+};
+/** The names of a run's files. */
+export const files = {
+    run: 'run.json',
+    history: 'history.jsonl',
+    verdict: 'verdict.json',
+    report: 'report.html',
+    logs: 'logs',
+    /** A text version of the report. It is written for runs whose history may be removed later. */
+    summary: 'summary.txt',
+};
+/** The file that records the executed fault schedule. */
+export const EXECUTED_FILE = 'executed.json';
+/** The system calls of a traced run on virtual time, one per line. */
+export const TRACE_FILE = 'trace.txt';
+/** The plan file of a finding. A folder counts as a finding if it contains this file. */
+export const FINDING_PLAN_FILE = 'plan.json';
+/** Whether a path is one of the files that schism writes into a run's folder. */
+export const isFileOfRun = (path) => [...Object.values(files), EXECUTED_FILE].some((name) => name === basename(path));
+/** The folder of a run, whether it exists or not. @throws StoreError for an id that could escape the store */
+export const runFolder = (store, id) => {
+    if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/.test(id) || id === LATEST)
+        throw new StoreError(`run id ${JSON.stringify(id.slice(0, 130))}: expected up to 128 letters, digits, dots, dashes and underscores`);
+    return resolve(store, id);
+};
+/** Makes the store if it is missing. @throws StoreError if runs cannot be written there */
+export const openStore = (store) => withFileError(store, 'cannot be used as a store', () => {
+    mkdirSync(store, { recursive: true });
+    accessSync(store, constants.W_OK);
+});
+/**
+ * Makes the folder of a new run with its `logs/`, points `latest` at it and returns its path.
+ * @throws StoreError when it exists already or cannot be made
+ */
+export const createRunFolder = (store, id) => {
+    const folder = runFolder(store, id);
+    openStore(store);
+    withFileError(folder, 'cannot be made', () => mkdirSync(folder));
+    withFileError(folder, 'cannot be written to', () => mkdirSync(join(folder, files.logs)));
+    updateLatestLink(store, id);
+    return folder;
+};
+/** The runs of a store, newest first (ids begin with their time). Empty for a store that does not exist. */
+export const listRuns = (store) => {
+    if (!existsSync(store))
+        return [];
+    return withFileError(store, 'is not a store', () => readdirSync(store, { withFileTypes: true }))
+        .filter((entry) => entry.isDirectory() && existsSync(join(store, entry.name, files.run)))
+        .map((entry) => ({ id: entry.name, folder: resolve(store, entry.name) }))
+        .sort((a, b) => (a.id < b.id ? 1 : -1));
+};
+/**
+ * Whether a path is something that schism wrote: a run's folder, the output of a CI run, or the link to the latest run. Images
+ * of tested systems are built without it.
+ */
+export const isSchismOutput = (path) => {
+    const has = (name) => existsSync(join(path, name));
+    const isRun = has(files.run) && (has(files.history) || has(files.logs));
+    return isRun || has('events.ndjson') || has('ci.json');
+};
+export const writeRun = (folder, run) => writeJson(folder, files.run, run);
+export const writeVerdict = (folder, verdict) => writeJson(folder, files.verdict, verdict);
+/** Writes a file atomically. */
+export const writeAtomically = (folder, name, text) => {
+    const path = join(folder, name);
+    const temporary = join(folder, `.${name}.${process.pid}.tmp`);
+    withFileError(path, 'cannot be written', () => {
+        try {
+            // Remove the temporary path first. An untrusted folder may have a symbolic link there, and writing would follow it.
+            rmSync(temporary, { force: true });
+            writeFileSync(temporary, text, { flag: 'wx', flush: true });
+            replaceFile(temporary, path);
+        }
+        finally {
+            rmSync(temporary, { force: true });
+        }
+    });
+};
+/**
+ * Appends events to a run's `history.jsonl`. A partly written line is rolled back, so the file has only complete lines after
+ * a failed write. The unwritten lines stay buffered until a flush succeeds.
+ */
+export class HistoryLog {
+    #path;
+    #file;
+    /** Lines that are not in the file yet. */
+    #lines = '';
+    /** Bytes of whole lines in the file. */
+    #written = 0;
+    #open = true;
+    /** @throws StoreError when the file exists or cannot be made */
+    constructor(path) {
+        this.#path = path;
+        this.#file = withFileError(path, 'cannot be made', () => openSync(path, 'ax'));
+    }
+    append(event) {
+        const { index, time, type, process, f, key, value = null, node, servedBy, error } = event;
+        const fields = { index, time, type, process, f, key, value, node, servedBy, error };
+        this.#lines += `${JSON.stringify(fields)}\n`;
+        if (this.#lines.length > FLUSH_CHARACTERS)
+            this.flush();
+    }
+    /** Hands all appended lines to the operating system. @throws StoreError if the write fails */
+    flush() {
+        const bytes = Buffer.from(this.#lines);
+        let done = 0;
+        try {
+            // A nearly full disk can cause short writes.
+            while (done < bytes.length)
+                done += writeSync(this.#file, bytes, done);
+            this.#lines = '';
+            this.#written += done;
+        }
+        catch (error) {
+            const whole = done === 0 ? 0 : bytes.lastIndexOf(NEWLINE, done - 1) + 1;
+            this.#lines = bytes.toString('utf8', whole);
+            this.#written += whole;
+            removeTornLine(this.#file, this.#written);
+            throw failure(this.#path, 'cannot be written', error);
+        }
+    }
+    /** Flushes and closes the file, which is closed even if the flush throws. Idempotent. */
+    close() {
+        if (!this.#open)
+            return;
+        this.#open = false;
+        try {
+            this.flush();
+        }
+        finally {
+            closeSync(this.#file);
+        }
+    }
+}
+export const LATEST = 'latest';
+const NEWLINE = 10;
+/** The history log flushes by itself at this size, so that its buffer stays bounded if the caller never flushes. */
+const FLUSH_CHARACTERS = 8 * 1024 * 1024;
+const writeJson = (folder, name, value) => writeAtomically(folder, name, `${JSON.stringify(value, null, 2)}\n`);
+/** Removes the torn line that a failed write left. The file is in append mode, so the next write starts at the new end. */
+const removeTornLine = (file, length) => {
+    try {
+        ftruncateSync(file, length);
+    }
+    catch {
+        // A device that cannot be truncated keeps the torn line; readers accept one at the end.
+    }
+};
+/**
+ * Points `latest` at a run, best effort: a file system without links must not fail the run, and a user's file of that name
+ * is kept.
+ */
+export const updateLatestLink = (store, id) => {
+    const temporary = join(store, `.${LATEST}.${process.pid}.tmp`);
+    try {
+        const present = lstatSync(join(store, LATEST), { throwIfNoEntry: false });
+        if (present?.isSymbolicLink() === false)
+            return;
+        linkFolder(id, temporary);
+        replaceLink(temporary, join(store, LATEST));
+    }
+    catch {
+        rmSync(temporary, { force: true });
+    }
+};
+/** Runs a file operation. @throws StoreError that names the file, what failed and why */
+export const withFileError = (path, what, action) => {
+    try {
+        return action();
+    }
+    catch (error) {
+        throw failure(path, what, error);
+    }
+};
+const failure = (path, what, error) => {
+    const reason = error instanceof Error ? error.message.split('\n')[0] : String(error);
+    const hints = {
+        ENOSPC: 'the disk is full',
+        EDQUOT: 'the disk quota is used up',
+        EEXIST: 'it exists already',
+        ENOENT: 'no such file or folder',
+        EACCES: 'permission denied',
+        EPERM: 'permission denied',
+        EROFS: 'the file system is read-only',
+        ENOTDIR: 'part of the path is not a folder',
+        EFBIG: 'it has reached the largest size allowed',
+    };
+    const code = error?.code;
+    const Failure = DISK_FAILURES.includes(code ?? '') ? DiskError : StoreError;
+    return new Failure(`${path} ${what}: ${hints[code ?? ''] ?? reason}`, { cause: error });
+};

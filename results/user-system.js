@@ -1,0 +1,86 @@
+/** A user's own system, as the command line, `schism.config.ts`, `run.json` and findings all describe it. */
+import { z } from 'zod';
+const texts = z.array(z.string()).readonly();
+const name = z.string().exactOptional().describe('name in results');
+const client = {
+    client: z.string().describe('NAME or NAME:ARGUMENT'),
+    askLeader: z.boolean().exactOptional().describe('whether to ask each node if it leads'),
+};
+export const composeSystem = z.strictObject({
+    compose: texts.describe('compose files; later ones win'),
+    envFiles: texts.exactOptional().describe('files of variables, instead of .env'),
+    services: texts.describe('globs of the services that take faults'),
+    clientServices: texts.exactOptional().describe('globs of the services that clients connect to'),
+    ...client,
+    helpers: texts.exactOptional().describe('globs of further services to start'),
+    port: z.int().min(1).max(65535).exactOptional().describe('port for clients'),
+    allowCapabilities: texts
+        .exactOptional()
+        .describe('capabilities and routes that the file may ask for'),
+    allowMounts: texts
+        .exactOptional()
+        .describe('folders outside the project that containers may mount'),
+    name,
+});
+export const programSystem = z.strictObject({
+    program: z.string().describe('file, or command with its arguments'),
+    workload: z.string().describe("the workload that it implements, by Maelstrom's name"),
+    nodeNames: z.string().exactOptional().describe('separated by commas; default: n0, n1 and so on'),
+    name,
+});
+export const hostsSystem = z.strictObject({
+    hosts: texts.describe('HOST, HOST:PORT or NAME=HOST:PORT'),
+    ...client,
+    faultCommand: texts.exactOptional(),
+    healCommand: texts.exactOptional(),
+    evidenceCommand: texts.exactOptional(),
+    name,
+});
+/** The schema of a user's system. A plain string is the path of a file that exports a system. */
+export const userSystem = z.union([z.string(), composeSystem, programSystem, hostsSystem]);
+/** Whether a run tests a Maelstrom program, on whichever backend. */
+export const testsProgram = (run) => 
+// A run.json that was written by hand may name only the backend.
+run.cluster === 'programs' || (typeof run.userSystem === 'object' && 'program' in run.userSystem);
+/** Maps each field to its command-line option, in command order. The workload is missing because it is a run parameter. */
+export const systemOptionNames = {
+    program: 'program',
+    nodeNames: 'node-names',
+    hosts: 'hosts',
+    compose: 'compose',
+    envFiles: 'env-file',
+    services: 'service',
+    clientServices: 'client-service',
+    client: 'client',
+    helpers: 'helper',
+    port: 'port',
+    allowCapabilities: 'allow-capability',
+    allowMounts: 'allow-mount',
+    name: 'name',
+    askLeader: 'ask-leader',
+    faultCommand: 'fault-command',
+    healCommand: 'heal-command',
+    evidenceCommand: 'evidence-command',
+};
+/** The command-line arguments that specify a system. */
+export const formatSystem = (system) => typeof system === 'string'
+    ? [system]
+    : Object.entries(systemOptionNames).flatMap(([field, option]) => [system[field] || []]
+        .flat()
+        .flatMap((value) => (value === true ? [`--${option}`] : [`--${option}`, String(value)])));
+/** Applies `move` to a system's paths. For a program, it is applied to every word of the command. */
+export const mapPaths = (system, move) => {
+    if (typeof system === 'string')
+        return move(system);
+    if ('program' in system)
+        return { ...system, program: system.program.split(' ').map(move).join(' ') };
+    if ('hosts' in system)
+        return system;
+    const { compose, envFiles = [], allowMounts } = system;
+    return {
+        ...system,
+        compose: compose.map(move),
+        envFiles: envFiles.map(move),
+        ...(allowMounts && { allowMounts: allowMounts.map(move) }),
+    };
+};
