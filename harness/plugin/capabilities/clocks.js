@@ -1,2 +1,0 @@
-/** Clock faults: skews the clocks of nodes and reads them back. */
-export {};

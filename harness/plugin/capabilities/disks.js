@@ -1,2 +1,0 @@
-/** Disk faults: breaks the data folders of nodes. */
-export {};

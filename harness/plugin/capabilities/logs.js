@@ -1,2 +1,0 @@
-/** The live output of nodes. */
-export {};

@@ -1,2 +1,0 @@
-/** Membership changes: adds nodes to the tested system and removes them. */
-export {};

@@ -1,2 +1,0 @@
-/** Process faults: kills, stops, freezes and restarts nodes, with or without their data. */
-export {};

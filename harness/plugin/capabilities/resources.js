@@ -1,2 +1,0 @@
-/** Resource faults: limits CPU, memory and open files of nodes. */
-export {};

@@ -1,2 +1,0 @@
-/** Nodes of a cluster, before and during a run. */
-export {};

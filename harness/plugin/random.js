@@ -1,2 +1,0 @@
-/** Random numbers derived from the seed of a run. */
-export {};

@@ -1,2 +1,0 @@
-/** Named fault schedules. */
-export {};
