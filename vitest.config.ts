@@ -22,7 +22,13 @@ if (missingTools.length > 0 && !maySkipTests()) {
 const has = (tool: string): boolean => !missingTools.some(({ name }) => name === tool)
 
 const unportable = listUnportableTests()
-const exclude = ['**/node_modules/**', 'dist/**', 'results/runs/**', ...unportable]
+const exclude = [
+  '**/node_modules/**',
+  'dist/**',
+  'results/runs/**',
+  '**/*.acceptance.test.ts',
+  ...unportable,
+]
 
 /** Node loads the built code itself. */
 const server = { deps: { external: [/\/dist\//] } }

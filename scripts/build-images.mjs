@@ -4,15 +4,15 @@
  *
  *   node scripts/build-images.mjs
  */
-import { readFileSync } from 'node:fs'
+import { tsImport } from 'tsx/esm/api'
 import { openEngine } from '../dist/harness/backends/shared/engine/engine.js'
 import { prepareImages } from '../dist/harness/backends/shared/engine/images.js'
 import { loadCatalog } from '../dist/harness/base/catalog.js'
 
+const { SYSTEMS_IN_CI } = await tsImport('../systems/testing/selection.ts', import.meta.url)
 const { systems } = await loadCatalog()
 const engine = openEngine()
-const names = JSON.parse(readFileSync(new URL('suite/systems-in-ci.json', import.meta.url), 'utf8'))
-for (const systemName of names) {
+for (const systemName of SYSTEMS_IN_CI) {
   const system = systems.get(systemName)
   const members = [...system.members(system.sizes.default), ...(system.helpers ?? [])]
   const request = {

@@ -1,11 +1,9 @@
 /**
  * Checks every system on a real cluster: basic operations without faults, and the outcomes that clients report when the
- * primary is paused or killed. Systems come from the catalog, so a new one is tested automatically. CI has time for the
- * systems in scripts/suite/systems-in-ci.json; the full suite tests all.
+ * primary is paused or killed. Systems come from the catalog, so a new one is tested automatically.
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { suite } from '../checkers/testing/runs.ts'
 import type { RunningCluster } from '../harness/backends/cluster.ts'
 import { dockerCluster } from '../harness/backends/docker/docker.ts'
 import { loadCatalog } from '../harness/base/catalog.ts'
@@ -20,7 +18,7 @@ import {
   Refused,
   type System,
 } from '../harness/index.ts'
-import SYSTEMS_IN_CI from '../scripts/suite/systems-in-ci.json' with { type: 'json' }
+import { isSelected } from './testing/selection.ts'
 
 const never = new AbortController().signal
 const READY_MS = 60_000
@@ -46,14 +44,11 @@ const withoutFailover: ReadonlySet<string> = new Set(['tarantool'])
 const tested = [...systems]
   .filter(([name, { program }]) =>
     program === undefined
-      ? SYSTEMS_IN_CI.includes(name) || !suite.skippedTags.includes('nightly')
-      : name in referenceSystemOptions,
+      ? isSelected(name)
+      : name in referenceSystemOptions && process.env.SCHISM_SYSTEM === undefined,
   )
-  // Libraries in worker nodes store no data of their own. Their tests are in systems/workers/.
+  // Libraries in worker nodes store no data of their own. Their tests are in short-runs.acceptance.test.ts.
   .filter(([, { image }]) => !('modules' in image))
-
-/** The tests with faults wait for elections and restarts, so CI runs only a sample of them. */
-const sampled = { tags: ['matrix'] }
 
 describe.each(tested)('%s', (systemName, system) => {
   let cluster: RunningCluster
@@ -273,7 +268,7 @@ describe.each(tested)('%s', (systemName, system) => {
   // The remaining tests use a register to check that data survives.
   if (!hasClient(system, 'register')) return
 
-  it('reports a timed-out write to a paused primary as indefinite', sampled, async () => {
+  it('reports a timed-out write to a paused primary as indefinite', async () => {
     await withClient('register', nodeCalled(primary), async (invoke) => {
       await invoke({ f: 'write', key: 'frozen', value: 1 })
       await cluster.processes!.pause([primary])
@@ -296,52 +291,50 @@ describe.each(tested)('%s', (systemName, system) => {
   const keepsPrimary = system.sizes.default === 1 || withoutFailover.has(systemName)
   const recovery = keepsPrimary ? 'restarts' : 'fails over, restarts'
   if (!isLeaderless)
-    it(
-      `${recovery} the killed primary, then serves on every node, and no read returns a failed write`,
-      sampled,
-      async ({ signal }) => {
-        const failed: unknown[] = []
-        let last = 0
-        let acknowledged = 0
-        let isKilled = false
-        const write = async (): Promise<void> => {
-          acknowledged = 0
-          primary = (await cluster.primaries())[0] ?? primary
-          await withClient('register', nodeCalled(primary), async (invoke) => {
-            for (; !isKilled; acknowledged++)
-              await invoke({ f: 'write', key: 'killed', value: ++last }).catch((error: unknown) => {
-                if (error instanceof DefiniteError) failed.push(last)
-                throw error
-              })
-          })
-        }
-        // Retry until more than 20 writes in a row succeed. On a busy machine, a write may time out or the primary may change.
-        const writing = (async () => {
-          do await write().catch(() => cluster.sleep(100, never))
-          while (acknowledged <= 20 && !signal.aborted)
-        })()
-        await expect.poll(() => acknowledged, { timeout: 120_000 }).toBeGreaterThan(20)
-        await cluster.processes!.kill([primary])
-        isKilled = true
-        await writing
+    it(`${recovery} the killed primary, then serves on every node, and no read returns a failed write`, async ({
+      signal,
+    }) => {
+      const failed: unknown[] = []
+      let last = 0
+      let acknowledged = 0
+      let isKilled = false
+      const write = async (): Promise<void> => {
+        acknowledged = 0
+        primary = (await cluster.primaries())[0] ?? primary
+        await withClient('register', nodeCalled(primary), async (invoke) => {
+          for (; !isKilled; acknowledged++)
+            await invoke({ f: 'write', key: 'killed', value: ++last }).catch((error: unknown) => {
+              if (error instanceof DefiniteError) failed.push(last)
+              throw error
+            })
+        })
+      }
+      // Retry until more than 20 writes in a row succeed. On a busy machine, a write may time out or the primary may change.
+      const writing = (async () => {
+        do await write().catch(() => cluster.sleep(100, never))
+        while (acknowledged <= 20 && !signal.aborted)
+      })()
+      await expect.poll(() => acknowledged, { timeout: 120_000 }).toBeGreaterThan(20)
+      await cluster.processes!.kill([primary])
+      isKilled = true
+      await writing
 
-        const others = async (): Promise<readonly string[]> =>
-          (await cluster.primaries()).filter((name) => name !== primary)
-        if (!keepsPrimary)
-          await expect.poll(others, { timeout: 30_000, interval: 100 }).toHaveLength(1)
-        await cluster.processes!.start([primary])
-        await cluster.awaitReady(system.readyMs ?? READY_MS, never)
-        if (!keepsPrimary) expect(await cluster.primaries()).not.toContain(primary)
+      const others = async (): Promise<readonly string[]> =>
+        (await cluster.primaries()).filter((name) => name !== primary)
+      if (!keepsPrimary)
+        await expect.poll(others, { timeout: 30_000, interval: 100 }).toHaveLength(1)
+      await cluster.processes!.start([primary])
+      await cluster.awaitReady(system.readyMs ?? READY_MS, never)
+      if (!keepsPrimary) expect(await cluster.primaries()).not.toContain(primary)
 
-        for (const node of serving())
-          await withClient('register', node, async (invoke) => {
-            expect(failed).not.toContain(await invoke({ f: 'read', key: 'killed', value: null }))
-            await invoke({ f: 'write', key: node.name, value: 1 })
-          })
-      },
-    )
+      for (const node of serving())
+        await withClient('register', node, async (invoke) => {
+          expect(failed).not.toContain(await invoke({ f: 'read', key: 'killed', value: null }))
+          await invoke({ f: 'write', key: node.name, value: 1 })
+        })
+    })
 
-  it('keeps its data when all nodes are killed and restarted', sampled, async () => {
+  it('keeps its data when all nodes are killed and restarted', async () => {
     const names = cluster.nodes.map(({ name }) => name)
     await withClient('register', serving()[0]!, (invoke) =>
       invoke({ f: 'write', key: 'kept', value: 5 }),

@@ -6,14 +6,17 @@ import { collectDefaults } from '../harness/base/define.ts'
 import type { Client, ClusterNode, RegisterCall } from '../harness/index.ts'
 import consul from './consul/index.ts'
 import etcd from './etcd/index.ts'
+import { isSelected } from './testing/selection.ts'
 
 const never = new AbortController().signal
 const read: RegisterCall = { f: 'read', key: 1, value: null }
 
-describe.each([
-  ['etcd', etcd, 'serializable'],
-  ['consul', consul, 'stale'],
-])('an isolated leader of %s', (systemName, system, relaxedReads) => {
+const systems = [
+  { systemName: 'etcd', system: etcd, relaxedReads: 'serializable' },
+  { systemName: 'consul', system: consul, relaxedReads: 'stale' },
+].filter(({ systemName }) => isSelected(systemName))
+
+describe.each(systems)('the leader of $systemName', ({ systemName, system, relaxedReads }) => {
   const options = collectDefaults(system.options)
   let cluster: RunningCluster
   let leader: ClusterNode
@@ -38,7 +41,7 @@ describe.each([
   })
   afterAll(() => cluster?.down())
 
-  it('serves stale data to relaxed reads, and does not answer strict reads', async () => {
+  it('serves stale data to relaxed reads when isolated, and does not answer strict reads', async () => {
     const strict = await open(leader)
     const relaxed = await open(leader, relaxedReads)
     await strict.invoke({ f: 'write', key: 1, value: 1 }, never)

@@ -21,6 +21,7 @@ import etcdSystem from '../etcd/index.ts'
 import redlock from '../redlock/index.ts'
 import mariadb from '../sql/mariadb/index.ts'
 import postgresSystem from '../sql/postgres/index.ts'
+import { isSelected } from '../testing/selection.ts'
 import etcd from './etcd.ts'
 import mysql from './mysql.ts'
 import postgres from './postgres.ts'
@@ -46,7 +47,9 @@ const servers = {
 } as const
 type Name = keyof typeof servers
 
-const names = Object.keys(servers) as Name[]
+/** For each protocol, the system whose selection includes its tests. */
+const testedWith = { redis: 'redis-sentinel', etcd: 'etcd', postgres: 'postgres', mysql: 'mariadb' }
+const names = (Object.keys(servers) as Name[]).filter((name) => isSelected(testedWith[name]))
 const optionsOf = ({ options }: Pick<System, 'options'>): OptionValues =>
   Object.fromEntries(Object.entries(options).map(([name, option]) => [name, option.default]))
 const systemOf = (name: string): System => servers[name as Name].system
@@ -148,10 +151,11 @@ describe('the protocol client', () => {
     },
   )
 
-  test.each([
+  const sqlPorts = [
     ['postgres', 5432],
     ['mysql', 3306],
-  ] as const)(
+  ] as const
+  test.each(sqlPorts.filter(([name]) => names.includes(name)))(
     'for %s passes a serializability check at serializable, and fails it at read committed',
     async (name, port) => {
       const { host, port: open } = target(cluster, name).node.endpoint(port)
@@ -170,27 +174,31 @@ describe('the protocol client', () => {
     },
   )
 
-  test('for mysql does not write to a read-only server, even with the privilege to do so', async () => {
-    const root = (statement: string) => cluster.exec('mysql', ['mariadb', '-e', statement])
-    await root("GRANT READ_ONLY ADMIN ON *.* TO schism@'%'")
-    await root('SET GLOBAL read_only = ON')
-    const at = target(cluster, 'mysql')
-    const register = await mysql.clients.register(at)
-    const refusal = await register
-      .invoke({ f: 'write', key: 1, value: 9 }, never)
-      .catch((error: unknown) => error)
-    expect(refusal).toBeInstanceOf(DefiniteError)
-    expect(await register.invoke({ f: 'read', key: 1, value: null }, never)).toBe(6)
-    expect(await mysql.isPrimary(at, never)).toBe(false)
-    await mysql.ready(at, never)
-    await register.close()
-    await root('SET GLOBAL read_only = OFF')
-  })
+  if (names.includes('mysql'))
+    test('for mysql does not write to a read-only server, even with the privilege to do so', async () => {
+      const root = (statement: string) => cluster.exec('mysql', ['mariadb', '-e', statement])
+      await root("GRANT READ_ONLY ADMIN ON *.* TO schism@'%'")
+      await root('SET GLOBAL read_only = ON')
+      const at = target(cluster, 'mysql')
+      const register = await mysql.clients.register(at)
+      const refusal = await register
+        .invoke({ f: 'write', key: 1, value: 9 }, never)
+        .catch((error: unknown) => error)
+      expect(refusal).toBeInstanceOf(DefiniteError)
+      expect(await register.invoke({ f: 'read', key: 1, value: null }, never)).toBe(6)
+      expect(await mysql.isPrimary(at, never)).toBe(false)
+      await mysql.ready(at, never)
+      await register.close()
+      await root('SET GLOBAL read_only = OFF')
+    })
 
-  test('keeps existing data when the readiness check runs again', async () => {
-    await together.ready(cluster, never)
-    const register = await mysql.clients.register(target(cluster, 'mysql'))
-    expect(await register.invoke({ f: 'read', key: 1, value: null }, never)).toBe(6)
-    await register.close()
-  })
+  test.each(names)(
+    'for %s keeps existing data when the readiness check runs again',
+    async (name) => {
+      await together.ready(cluster, never)
+      const register = await servers[name].protocol.clients.register(target(cluster, name))
+      expect(await register.invoke({ f: 'read', key: 1, value: null }, never)).toBe(6)
+      await register.close()
+    },
+  )
 })

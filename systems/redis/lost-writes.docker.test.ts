@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/backends/cluster.ts'
 import { dockerCluster } from '../../harness/backends/docker/docker.ts'
 import { type Client, DefiniteError, type OptionValues, type SetCall } from '../../harness/index.ts'
+import { isSelected } from '../testing/selection.ts'
 import redisCluster from './redis-cluster/index.ts'
 import redisSentinel from './redis-sentinel/index.ts'
 
@@ -11,10 +12,12 @@ const never = new AbortController().signal
 /** In a cluster, these elements belong to the first shard, whose primary is cut off. */
 const [REPLICATED, LOST, UNSURE] = [3, 6, 9]
 
-describe.each([
-  ['redis-sentinel', redisSentinel],
-  ['redis-cluster', redisCluster],
-])('a primary of %s that is cut off', (systemName, system) => {
+const systems = Object.entries({
+  'redis-sentinel': redisSentinel,
+  'redis-cluster': redisCluster,
+}).filter(([name]) => isSelected(name))
+
+describe.each(systems)('a primary of %s that is cut off', (systemName, system) => {
   let cluster: RunningCluster
   const defaults: OptionValues = Object.fromEntries(
     Object.entries(system.options).map(([name, option]) => [name, option.default]),

@@ -1,7 +1,6 @@
 /**
  * Runs can be identical and still wrong: a server that misses its wake-ups answers after a timeout, in each run alike. So each
  * built-in system gets the same faults on virtual time and in containers, and must behave alike in both.
- * @module-tag nightly
  */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
+import { isSelected } from '../../../../systems/testing/selection.ts'
 import { loadPlugIn } from '../../../base/catalog.ts'
 import { pathInPackage } from '../../../base/version.ts'
 import { LOCKSTEP_SYSTEMS } from './support.ts'
@@ -89,7 +89,7 @@ const addHostLoad = (): void => {
   onTestFinished(() => void spinner.kill())
 }
 
-describe.each(LOCKSTEP_SYSTEMS)('%s', (system) => {
+describe.each(LOCKSTEP_SYSTEMS.filter(isSelected))('%s', (system) => {
   test('answers and recovers on virtual time as it does in containers', async () => {
     const virtual = summarize(await runOnVirtualTime(system, 2))
     const real = summarize(readRun(await startTest(system, 'docker', 2)))

@@ -1,7 +1,4 @@
-/**
- * Tests what the conformance tests leave out: causal sessions, commands, and `--client mongodb`.
- * @module-tag nightly
- */
+/** Tests what the conformance tests leave out: causal sessions, commands, and `--client mongodb`. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/backends/cluster.ts'
 import { dockerCluster } from '../../harness/backends/docker/docker.ts'

@@ -1,7 +1,4 @@
-/**
- * ZooKeeper-specific tests: plain and synced reads on an isolated follower, concurrent writers, and durability.
- * @module-tag nightly
- */
+/** ZooKeeper-specific tests: plain and synced reads on an isolated follower, concurrent writers, and durability. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/backends/cluster.ts'
 import { dockerCluster } from '../../harness/backends/docker/docker.ts'

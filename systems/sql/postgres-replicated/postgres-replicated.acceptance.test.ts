@@ -1,7 +1,4 @@
-/**
- * Tests synchronous replication in PostgreSQL: commits that are cancelled while they wait for a standby.
- * @module-tag nightly
- */
+/** Tests synchronous replication in PostgreSQL: commits that are cancelled while they wait for a standby. */
 import { describe, expect, it } from 'vitest'
 import {
   type Client,

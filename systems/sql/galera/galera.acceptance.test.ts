@@ -1,7 +1,4 @@
-/**
- * Galera-specific tests: conflicting transactions on different nodes, and an isolated node.
- * @module-tag nightly
- */
+/** Galera-specific tests: conflicting transactions on different nodes, and an isolated node. */
 import { setTimeout } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { DefiniteError } from '../../../harness/index.ts'

@@ -1,7 +1,4 @@
-/**
- * RabbitMQ-specific tests: redelivery of unacknowledged messages, stream offsets, and leader failover.
- * @module-tag nightly
- */
+/** RabbitMQ-specific tests: redelivery of unacknowledged messages, stream offsets, and leader failover. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/backends/cluster.ts'
 import { dockerCluster } from '../../harness/backends/docker/docker.ts'

@@ -1,7 +1,4 @@
-/**
- * Tests `--client s3` against one MinIO server. `systems/conformance.docker.test.ts` tests the built-in object stores.
- * @module-tag nightly
- */
+/** Tests `--client s3` against one MinIO server. `systems/conformance.docker.test.ts` tests the built-in object stores. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,11 +1,11 @@
 /**
  * Compares generated SQL on real servers with a map in memory, and checks that each part of a grammar is accepted. A part with
  * a syntax error would otherwise be replaced in silence.
- * @module-tag nightly
  */
 import { describe, expect, it } from 'vitest'
 import { type Call, type OpenClient, random, type System } from '../../../harness/index.ts'
 import { sharedCluster } from '../../../harness/testing/cluster.ts'
+import { isSelected } from '../../testing/selection.ts'
 import { grammar as mariadbGrammar } from '../mariadb/grammar.ts'
 import mariadb from '../mariadb/index.ts'
 import { grammar as postgresGrammar } from '../postgres/grammar.ts'
@@ -18,7 +18,7 @@ const CALLS = 40
 const databases = [
   { name: 'postgres', system: postgres as System, grammar: postgresGrammar },
   { name: 'mariadb', system: mariadb as System, grammar: mariadbGrammar },
-]
+].filter(({ name }) => isSelected(name))
 
 describe.each(databases)('generated SQL on $name', ({ name, system, grammar }) => {
   const shared = sharedCluster({
@@ -58,9 +58,7 @@ describe.each(databases)('generated SQL on $name', ({ name, system, grammar }) =
     return state as SetupState
   }
 
-  it('behaves like a map, and uses every statement, lookup, encoding and index', {
-    timeout: 600_000,
-  }, async () => {
+  it('behaves like a map, and uses every statement, lookup, encoding and index', async () => {
     const states: SetupState[] = []
     for (let seed = 0; seed < SEEDS; seed++)
       states.push(await compare(seed % 2 === 0 ? 'list-append' : 'rw-register', seed))
