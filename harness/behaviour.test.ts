@@ -2,7 +2,6 @@
  * Regression record of schism's behaviour: the verdict on every stored history, the exit codes of the command line,
  * and all names that a user can type. Accept an intended change with `npx vitest run harness/behaviour.test.ts -u`
  * and review the diff of `corpus/snapshots/`.
- * @module-tag slow
  */
 import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,7 +1,6 @@
 /**
  * A new plug-in is one new file: a copy of the project with four toy plug-ins runs them together against a real
  * container.
- * @module-tag nightly
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

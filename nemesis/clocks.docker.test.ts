@@ -210,22 +210,18 @@ describe('clock faults', () => {
       expectOffset(await measureSystemOffset(cluster, 'n1'), 0)
     }))
 
-  it(
-    'shift the timestamps of the ZooKeeper leader, even across a restart',
-    { tags: ['nightly'] },
-    () =>
-      withSystem('zookeeper', zookeeper, 3, async (cluster) => {
-        const all = cluster.nodes.map(({ name }) => name)
-        const findLeader = async () => (await cluster.primaries())[0]!
-        const plan = { targets: 'all', ms: 2 * HOUR_MS }
-        await runEpisode('clock-jump', clockJump, { cluster, plan }, async () => {
-          expectOffset(await measureSystemOffset(cluster, await findLeader()), plan.ms)
-          await cluster.processes!.kill(all)
-          await cluster.processes!.start(all)
-          await cluster.awaitReady(60_000, neverAborted)
-          expectOffset(await measureSystemOffset(cluster, await findLeader()), plan.ms)
-        })
-        expectOffset(await measureSystemOffset(cluster, await findLeader()), 0)
-      }),
-  )
+  it('shift the timestamps of the ZooKeeper leader, even across a restart', () =>
+    withSystem('zookeeper', zookeeper, 3, async (cluster) => {
+      const all = cluster.nodes.map(({ name }) => name)
+      const findLeader = async () => (await cluster.primaries())[0]!
+      const plan = { targets: 'all', ms: 2 * HOUR_MS }
+      await runEpisode('clock-jump', clockJump, { cluster, plan }, async () => {
+        expectOffset(await measureSystemOffset(cluster, await findLeader()), plan.ms)
+        await cluster.processes!.kill(all)
+        await cluster.processes!.start(all)
+        await cluster.awaitReady(60_000, neverAborted)
+        expectOffset(await measureSystemOffset(cluster, await findLeader()), plan.ms)
+      })
+      expectOffset(await measureSystemOffset(cluster, await findLeader()), 0)
+    }))
 })

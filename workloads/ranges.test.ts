@@ -22,7 +22,6 @@ const extremes = [...catalog.workloads].flatMap(([workload, { client, options }]
 
 test.each(extremes)(
   'the workload $workload runs without errors with its option $name at the extreme value $value',
-  { tags: ['matrix'] },
   async ({ workload, name, value, system }) => {
     const options = { [name]: String(value) }
     const request = { system, workload, options, seed: 1, timeLimitS: 2, rate: 50 }

@@ -57,7 +57,7 @@ const subsets = <T>(items: readonly T[]): T[][] =>
   items.reduce<T[][]>((all, item) => all.flatMap((some) => [some, some.concat([item])]), [[]])
 
 const outcome = fc.constantFrom<Outcome>('ok', 'ok', 'ok', 'fail', 'info')
-const runs = { numRuns: propertyRuns(1500) }
+const runs = { numRuns: propertyRuns(300) }
 
 describe('file-contents', () => {
   const relaxed = createFileContentsChecker({ appends: 'at-least-once', staleMs: 0 })

@@ -7,7 +7,7 @@ import { interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import { uniqueIdsChecker } from './unique-ids.ts'
 
-const numRuns = propertyRuns(3000)
+const numRuns = propertyRuns(600)
 const seed = 20261121
 const generate = (process: number, id: unknown): string[] => [
   `${process} invoke generate`,

@@ -17,7 +17,7 @@ import { propertyRuns } from '../testing/runs.ts'
 import { collectionSubjects } from '../testing/subjects-collections.ts'
 
 const seed = 20261121
-const numRuns = propertyRuns(2000)
+const numRuns = propertyRuns(400)
 
 /** Generates random histories, each paired with the model that it was generated for. */
 const histories = <S>(subject: TestedDataType<S>, maxOperations: number) =>

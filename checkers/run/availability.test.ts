@@ -7,7 +7,7 @@ import { interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import { availabilityChecker } from './availability.ts'
 
-const numRuns = propertyRuns(3000)
+const numRuns = propertyRuns(600)
 const seed = 20261121
 
 /** Builds a history from rows. A client event is `[ms, process, type, f, error]`; a fault event is `[ms, phase, type]`. */

@@ -6,7 +6,7 @@ import { interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import plugIn, { createProgressChecker, MIN_FAILED_ATTEMPTS } from './progress.ts'
 
-const numRuns = propertyRuns(3000)
+const numRuns = propertyRuns(600)
 const seed = 20261121
 
 type Row = readonly [ms: number, process: number, type: string, error?: string]

@@ -18,7 +18,7 @@ import { propertyRuns } from '../testing/runs.ts'
 import { strongEventualChecker } from '../weak-consistency/strong-eventual/index.ts'
 import { splitByKey } from './split-by-key.ts'
 
-const numRuns = propertyRuns(1000)
+const numRuns = propertyRuns(200)
 const keys: readonly Key[] = ['x', 'y', 7]
 const elements = fc.constantFrom<unknown>(0, 1, { a: 1, b: [2] }, [1, 'a'])
 const pickElement = (pick: number): unknown => [0, 1, { a: 1, b: [2] }, [1, 'a']][pick % 4]

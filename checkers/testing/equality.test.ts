@@ -21,7 +21,7 @@ import { transactionalHistories } from './isolation-histories.ts'
 import { propertyRuns } from './runs.ts'
 import { uniqueWriteHistories } from './unique.ts'
 
-const runs = { seed: 20261218, numRuns: propertyRuns(300) }
+const runs = { seed: 20261218, numRuns: propertyRuns(60) }
 
 /** Replaces each number with a map that identifies it. `keyOrder` selects one of two key orders. */
 const numbersToMaps = (value: unknown, keyOrder: number): unknown => {

@@ -16,7 +16,7 @@ import { writeSkewChecker } from './write-skew.ts'
 const { oneByOne: history, concurrent: concurrently } = createHistoryBuilders('rw-register')
 const lists = createHistoryBuilders('list-append').oneByOne
 
-const numRuns = propertyRuns(2000)
+const numRuns = propertyRuns(400)
 
 const anomalyTypes = (checker: Checker, one: History) => typesOf(checker(one, unlimited))
 

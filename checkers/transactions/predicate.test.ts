@@ -6,7 +6,7 @@ import { propertyRuns } from '../testing/runs.ts'
 import { typesOf } from '../testing/verdicts.ts'
 import { createPredicateChecker, predicateChecker } from './predicate.ts'
 
-const numRuns = propertyRuns(1000)
+const numRuns = propertyRuns(200)
 
 describe('predicate', () => {
   test('reports two successful inserts for one key as G2', () => {

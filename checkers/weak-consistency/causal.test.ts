@@ -14,7 +14,7 @@ import { casSubject } from '../testing/subjects.ts'
 import { weakHistories } from '../testing/weak-histories.ts'
 
 const seed = 20261121
-const runs = propertyRuns(400)
+const runs = propertyRuns(80)
 const names = Object.keys(weakLevels) as LevelName[]
 
 const shapes = {

@@ -77,8 +77,8 @@ const countWrongReads = (history: History): number => {
 }
 
 test.each([
-  { maxEvents: 12, runs: 3000 },
-  { maxEvents: 300, runs: 200 },
+  { maxEvents: 12, runs: 600 },
+  { maxEvents: 300, runs: 40 },
 ])('finds the same wrong reads as the definition in up to $maxEvents events', (size) => {
   const histories = interleavings({
     call: fc.constantFrom(

@@ -1,4 +1,3 @@
-/** @module-tag slow */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -55,9 +54,7 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
   console.log(JSON.stringify({ src: dest, dest: src, body: answer }))
 })`
 
-test('bisect finds the commit, skips one that does not build, and leaves the checkout alone', {
-  tags: ['nightly'],
-}, async () => {
+test('bisect finds the commit, skips one that does not build, and leaves the checkout alone', async () => {
   const git = (...args: readonly string[]) =>
     execa('git', ['-c', 'user.name=a', '-c', 'user.email=a@a', ...args], { cwd })
   await git('init')

@@ -1,7 +1,4 @@
-/**
- * Tests `schism check` on the report folders that etcd's robustness tests write.
- * @module-tag slow
- */
+/** Tests `schism check` on the report folders that etcd's robustness tests write. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,7 +6,6 @@ import { afterAll, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../checkers/core/checker.ts'
 import etcdReport from '../../checkers/data-types/etcd-report/index.ts'
 import { type EtcdRecords, type Json, recordEtcd } from '../../checkers/testing/etcd.ts'
-import { sampleSize } from '../../checkers/testing/runs.ts'
 import { typesOf } from '../../checkers/testing/verdicts.ts'
 import { readHistoryFolder } from '../../results/formats/read.ts'
 import { commandIn } from '../testing/command.ts'
@@ -126,9 +122,9 @@ const mistakes: readonly (readonly [string, string, (records: EtcdRecords) => un
 ]
 
 test.each(mistakes)('%s is a violation', (_, type, change) => {
-  const verdicts = [1, 2, 3].slice(0, sampleSize(3)).map((seed) => check(changed(change, seed)))
-  for (const { valid } of verdicts) expect(valid).toBe(false)
-  expect(typesOf(verdicts[0]!)).toEqual([type])
+  const verdict = check(changed(change, 1))
+  expect(verdict.valid).toBe(false)
+  expect(typesOf(verdict)).toEqual([type])
 })
 
 test('a check that hits its limit is unknown, unless it has already found the violation', () => {

@@ -1,7 +1,4 @@
-/**
- * `schism check` on histories from other tools: options, limits and messages.
- * @module-tag slow
- */
+/** `schism check` on histories from other tools: options, limits and messages. */
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'

@@ -1,7 +1,4 @@
-/**
- * The real `schism ci` and `schism merge` in the simulation: exit codes of every outcome, reports, interrupts.
- * @module-tag slow
- */
+/** The real `schism ci` and `schism merge` in the simulation: exit codes of every outcome, reports, interrupts. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

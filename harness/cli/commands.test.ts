@@ -1,7 +1,6 @@
 /**
  * The real commands as users and programs call them: what each prints with `--json` is validated against its schema,
  * and the examples of every `--help` are run, or at least parsed where that would take containers or minutes.
- * @module-tag slow
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -152,7 +151,7 @@ describe('the examples of --help', () => {
     }
   })
 
-  test.each(cheap)('of %s run without a usage error', { tags: ['matrix'] }, async (name) => {
+  test.each(cheap)('of %s run without a usage error', async (name) => {
     const command = await commands[name]!()
     const ended = command.examples.map(async ([example]) => {
       const line = `"$0" "$1" ${example}`
@@ -162,7 +161,7 @@ describe('the examples of --help', () => {
       expect([0, 1, 2], `${example}: ${stderr}`).toContain(exitCode)
   })
 
-  test('of ci and merge run without a usage error', { tags: ['nightly'] }, async () => {
+  test('of ci and merge run without a usage error', async () => {
     const tiny = { system: 'raft', workload: 'register', cluster: 'sim', timeLimit: 1, seeds: 3 }
     const text = JSON.stringify({ runs: [tiny], unfinished: 'pass' })
     writeFileSync(join(folder, 'schism.config.ts'), `export default ${text}`)

@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, '..', '..')
 const store = mkdtempSync(join(tmpdir(), 'schism-hunt-'))
 afterAll(() => rmSync(store, { recursive: true }))
 
-test('finds a known bug, and stores its run as a finding', { tags: ['nightly'] }, async () => {
+test('finds a known bug, and stores its run as a finding', async () => {
   const asked = 'hunt nats --workload register --faults none --nodes 3 --time-limit 10 --shrink 1s'
   const { stdout, stderr, exitCode } = await execa(
     'node',

@@ -1,7 +1,4 @@
-/**
- * `schism hunt` end to end: the files that it saves, replays of its finding, and invalid input.
- * @module-tag slow
- */
+/** `schism hunt` end to end: the files that it saves, replays of its finding, and invalid input. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,7 +1,4 @@
-/**
- * A known bug of Redis, on the version that has it and on one of a later Debian release.
- * @module-tag nightly
- */
+/** A known bug of Redis, on the version that has it and on one of a later Debian release. */
 
 import { execa } from 'execa'
 import { expect, test } from 'vitest'

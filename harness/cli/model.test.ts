@@ -46,24 +46,20 @@ describe('the run argument of a command', () => {
     Object.assign(names, { id: basename(folder), folder, file, report })
   })
 
-  test.each(Object.keys(names) as (keyof typeof names)[])(
-    'may be given as %s',
-    { tags: ['matrix'] },
-    async (kind) => {
-      const run = names[kind]
-      const expected = [
-        [['show', run], 1],
-        [['check', run], 1],
-        [['diff', run, 'finding'], 0],
-        [['convert', run, '--to', 'edn'], 0],
-        [['replay', run], 1],
-      ] as const
-      for (const [args, code] of expected) {
-        const { exitCode, stderr } = await schism(...args)
-        expect(exitCode, `${args.join(' ')}: ${stderr}`).toBe(code)
-      }
-    },
-  )
+  test.each(Object.keys(names) as (keyof typeof names)[])('may be given as %s', async (kind) => {
+    const run = names[kind]
+    const expected = [
+      [['show', run], 1],
+      [['check', run], 1],
+      [['diff', run, 'finding'], 0],
+      [['convert', run, '--to', 'edn'], 0],
+      [['replay', run], 1],
+    ] as const
+    for (const [args, code] of expected) {
+      const { exitCode, stderr } = await schism(...args)
+      expect(exitCode, `${args.join(' ')}: ${stderr}`).toBe(code)
+    }
+  })
 
   test.each([
     ['replay', 'finding/plan.json/x'],
@@ -74,9 +70,7 @@ describe('the run argument of a command', () => {
     expect((await schism(...args)).exitCode).toBe(254)
   })
 
-  test('can be minimized if it is a simulation, and the finding replays', {
-    tags: ['slow'],
-  }, async () => {
+  test('can be minimized if it is a simulation, and the finding replays', async () => {
     const run = 'test raft --cluster sim --bug RA4 -w register --time-limit 3 --seed 1'
     const { folder } = JSON.parse((await schism(...run.split(' '), '--json')).stdout)
     // The limit is real time. On a busy machine it may pass before the first step, so it grows until the run has shrunk.
@@ -95,9 +89,7 @@ describe('the run argument of a command', () => {
     expect(replayed.stdout).toMatch(/1 of 1 replays gave the recorded history/)
   })
 
-  test('can be minimized if it tests a program, and the finding names the program', {
-    tags: ['slow'],
-  }, async () => {
+  test('can be minimized if it tests a program, and the finding names the program', async () => {
     cpSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), join(cwd, 'node.mjs'))
     const program = ['--program', 'node node.mjs lose-writes', '-w', 'lin-kv', '--nodes', '1']
     await schism('test', ...program, '--rate', '100', '--time-limit', '2')

@@ -1,7 +1,4 @@
-/**
- * Exact replays of programs on virtual time, from the command line.
- * @module-tag slow
- */
+/** Exact replays of programs on virtual time, from the command line. */
 import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,7 +1,4 @@
-/**
- * Passes a canary secret, in every supported way, to systems that print it. It must not appear in any file or output.
- * @module-tag slow
- */
+/** Passes a canary secret, in every supported way, to systems that print it. It must not appear in any file or output. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,7 +1,4 @@
-/**
- * Checks of hard multi-key histories must stay within their time and memory limits.
- * @module-tag slow
- */
+/** Checks of hard multi-key histories must stay within their time and memory limits. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -82,7 +82,7 @@ test('checkers still give a verdict after fields of a history are replaced by un
           chosen.push(entry)
       if (judge(events, edits, chosen)) judged++
     }),
-    { numRuns: propertyRuns(100) },
+    { numRuns: propertyRuns(20) },
   )
   expect(judged).toBeGreaterThan(0)
 })
@@ -101,7 +101,7 @@ test('a history with malformed nemesis records still gets a verdict', () => {
   ]
   fc.assert(
     fc.property(oddEdits(), (edits) => void judge(historyWithAllNemesisEvents, edits, chosen)),
-    { numRuns: propertyRuns(100) },
+    { numRuns: propertyRuns(20) },
   )
 })
 

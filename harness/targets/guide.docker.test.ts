@@ -58,22 +58,15 @@ describe('the guide to testing your own system', () => {
   })
 
   for (const section of sections)
-    test(
-      `the commands of the section '${section.title}' end as documented`,
-      // In CI, compose.docker.test.ts covers compose files.
-      { tags: ['nightly'] },
-      () => followSection(section),
-    )
+    test(`the commands of the section '${section.title}' end as documented`, () =>
+      followSection(section))
 
   test.each([...readGuide('guides/extending.md'), ...readGuide('guides/applications.md')])(
     'the commands of the section $title in another guide end as documented',
-    { tags: ['nightly'] },
     followSection,
   )
 
-  test('sets up replication: only the primary accepts adds, and every node’s final read has them all', {
-    tags: ['nightly'],
-  }, () => {
+  test('sets up replication: only the primary accepts adds, and every node’s final read has them all', () => {
     const isReplicated = ({ folder: run }: { folder: string }) =>
       JSON.parse(readFileSync(join(run, files.run), 'utf8')).nodes === 3
     // Runs are listed newest first, so this finds the earliest.
@@ -90,9 +83,7 @@ describe('the guide to testing your own system', () => {
     }
   })
 
-  test('the command that repeats a run sets the variables that its compose file used', {
-    tags: ['nightly'],
-  }, async () => {
+  test('the command that repeats a run sets the variables that its compose file used', async () => {
     const isLogged = ({ folder: run }: { folder: string }) =>
       'APPENDONLY' in (JSON.parse(readFileSync(join(run, files.run), 'utf8')).variables ?? {})
     const [run] = listRuns(join(folder, 'results', 'runs')).filter(isLogged)

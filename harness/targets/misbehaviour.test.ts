@@ -1,7 +1,4 @@
-/**
- * Programs and servers that crash, hang or answer garbage, from the command line to the stored verdict.
- * @module-tag slow
- */
+/** Programs and servers that crash, hang or answer garbage, from the command line to the stored verdict. */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'

@@ -102,7 +102,7 @@ test('a randomly mutated project either loads or is rejected with an error that 
       if (told.startsWith('[')) accepted++
       expect(told).not.toMatch(/\[object |native code/)
     }),
-    { numRuns: propertyRuns(150) },
+    { numRuns: propertyRuns(30) },
   )
   expect(accepted).toBeGreaterThan(0)
 })

@@ -71,7 +71,6 @@ test.each([
   ['kafka -o settle-ms=1', ' -o read-ms=300', 'inconsistent-offsets'],
 ])(
   'the %s workload passes with one node, and fails with two nodes that do not replicate',
-  { tags: ['slow', 'matrix'] },
   async (workload, hurry, anomaly) => {
     const program = `${writeNode()} ${workload}`
     expect(await run(program, `-w ${workload} --node-count 1 --availability total`)).toMatch(
@@ -151,13 +150,9 @@ test.each([
     '',
     /^0 .*n0 answered request 1 of c\d twice.*n0 ignored SIGTERM/,
   ],
-])(
-  'schism diagnoses a program that %s',
-  { tags: ['slow', 'matrix'] },
-  async (_, mistake, more, expected) => {
-    expect(await run(writeNode(mistake), `-w echo --nodes 1${more}`)).toMatch(expected)
-  },
-)
+])('schism diagnoses a program that %s', async (_, mistake, more, expected) => {
+  expect(await run(writeNode(mistake), `-w echo --nodes 1${more}`)).toMatch(expected)
+})
 
 test('a run in real time is valid, and its command asks for real time again', async () => {
   expect(await run(writeNode(), `-w echo --nodes 1${realTime}`)).toMatch(/^0 VALID/)
@@ -179,14 +174,10 @@ test.each([
      if (answer.offsets && requests % 2) Object.assign(answer, error(20))`,
     /^0 VALID/,
   ],
-])(
-  'the kafka workload correctly judges a program that %s',
-  { tags: ['slow', 'matrix'] },
-  async (_, mistake, expected) => {
-    const words = '-w kafka --nodes 1 --max-writes-per-key 3 -o settle-ms=1 -o read-ms=1000'
-    expect(await run(writeNode(mistake), words)).toMatch(expected)
-  },
-)
+])('the kafka workload correctly judges a program that %s', async (_, mistake, expected) => {
+  const words = '-w kafka --nodes 1 --max-writes-per-key 3 -o settle-ms=1 -o read-ms=1000'
+  expect(await run(writeNode(mistake), words)).toMatch(expected)
+})
 
 test('messages sent before the final reads are counted, and a service ignores unknown message types', async () => {
   const late = `if (requests === 1) setTimeout(() => {
@@ -222,7 +213,6 @@ test('a hunt in real time prints a command that repeats its violation', async ()
 
 test.each(['', realTime])(
   'a node keeps its files after a kill, and stops running during a pause%s',
-  { tags: ['matrix'] },
   async (more) => {
     const counting = `
     const file = process.env.SCHISM_DATA + '/starts'
@@ -271,26 +261,20 @@ describe('the example program in', () => {
     ['python', 'python3 --version'],
     ['go', 'go version'],
     ['rust', 'rustc --version'],
-  ] as const)(
-    '%s survives lost messages',
-    { tags: ['matrix'] },
-    async ([language, probe], context) => {
-      await requireToolchain(context, probe)
-      const { file, next } = starterLanguages[language]
-      await schism('init', 'program', '--language', language)
-      expect(readFileSync(join(cwd, file), 'utf8').split('\n').length).toBeLessThanOrEqual(60)
-      for (const command of next.slice(0, -1)) await execa(command, { shell: true, cwd })
-      const program = /--program (\S+)/.exec(next.at(-1)!)![1]!
-      expect(
-        await run(program, '-w broadcast --nodes 2 -f loss --lenient-faults -o read-early=yes'),
-      ).toMatch(/set: valid/)
-    },
-  )
+  ] as const)('%s survives lost messages', async ([language, probe], context) => {
+    await requireToolchain(context, probe)
+    const { file, next } = starterLanguages[language]
+    await schism('init', 'program', '--language', language)
+    expect(readFileSync(join(cwd, file), 'utf8').split('\n').length).toBeLessThanOrEqual(60)
+    for (const command of next.slice(0, -1)) await execa(command, { shell: true, cwd })
+    const program = /--program (\S+)/.exec(next.at(-1)!)![1]!
+    expect(
+      await run(program, '-w broadcast --nodes 2 -f loss --lenient-faults -o read-early=yes'),
+    ).toMatch(/set: valid/)
+  })
 })
 
-test('every code block in docs/tutorials/maelstrom-programs.md works', {
-  tags: ['nightly'],
-}, async () => {
+test('every code block in docs/tutorials/maelstrom-programs.md works', async () => {
   const folder = join(cwd, 'guide')
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
   symlinkSync(bin, join(folder, 'node_modules/.bin/schism'))
@@ -303,15 +287,11 @@ test.for([
   { tool: 'jepsen', count: 4 },
   { tool: 'maelstrom', count: 2 },
   { tool: 'porcupine', count: 3 },
-])(
-  'every code block in the guide for users of $tool works',
-  { tags: ['slow', 'matrix'] },
-  async ({ tool, count }) => {
-    const folder = join(cwd, `coming-from-${tool}`)
-    mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
-    symlinkSync(bin, join(folder, 'node_modules/.bin/schism'))
-    const steps = readGuide(`guides/coming-from-${tool}.md`).flatMap((section) => section.steps)
-    expect(steps).toHaveLength(count)
-    for (const step of steps) await runGuideStep(step, folder)
-  },
-)
+])('every code block in the guide for users of $tool works', async ({ tool, count }) => {
+  const folder = join(cwd, `coming-from-${tool}`)
+  mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
+  symlinkSync(bin, join(folder, 'node_modules/.bin/schism'))
+  const steps = readGuide(`guides/coming-from-${tool}.md`).flatMap((section) => section.steps)
+  expect(steps).toHaveLength(count)
+  for (const step of steps) await runGuideStep(step, folder)
+})

@@ -50,9 +50,7 @@ const expectShown = (output: string, shown: string): void => {
   }
 }
 
-test('every command of the tutorial prints the output that the page shows', {
-  tags: ['slow'],
-}, async () => {
+test('every command of the tutorial prints the output that the page shows', async () => {
   mkdirSync(join(cwd, 'node_modules/.bin'), { recursive: true })
   symlinkSync(root, join(cwd, 'node_modules/schism'))
   symlinkSync(join(root, 'bin/schism.mjs'), join(cwd, 'node_modules/.bin/schism'))

@@ -1,6 +1,5 @@
 /** For tests of reference systems and the minimizer: generates runs as a hunt does, and simulates them with real plug-ins. */
 
-import { sampleSize } from '../../checkers/testing/runs.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { type Catalog, loadCatalog } from '../base/catalog.ts'
 import { measureActivity } from '../judge/activity.ts'
@@ -49,10 +48,10 @@ export const simulateRun = async (run: RunRecord, catalog: Catalog = builtIn) =>
 /** Simulates the hunt's run for this seed. */
 export const simulateSeed = (hunt: Hunt, seed: number) => simulateRun(drawRun(hunt, seed))
 
-/** Runs seeds 1 to `seeds` (fewer in a plain `npm test`), and returns one line of explanation for each run that is not valid. */
+/** Runs seeds 1 to `seeds`, and returns one line of explanation for each run that is not valid. */
 export const listInvalidRuns = async (hunt: Hunt, seeds: number): Promise<readonly string[]> => {
   const lines: string[] = []
-  for (let seed = 1; seed <= sampleSize(seeds); seed++) {
+  for (let seed = 1; seed <= seeds; seed++) {
     const { outcome, anomalies, reasons } = (await simulateSeed(hunt, seed)).verdict
     if (outcome !== 'valid')
       lines.push(`seed ${seed}: ${outcome}: ${anomalies[0]?.summary ?? reasons[0]!.message}`)

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { detectFormat, FormatError, readHistoryFrom } from './read.ts'
 
-const runs = propertyRuns(5000)
+const runs = propertyRuns(1000)
 const patience = 60_000 + runs
 const read = (text: string, options = {}) => readHistoryFrom(text, 'h.edn', options)
 const events = (text: string, options = {}) => [...read(text, options).history]

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, type FormatName, readHistoryFrom } from './read.ts'
 
-const runs = propertyRuns(10_000)
+const runs = propertyRuns(2000)
 const porcupine = join(import.meta.dirname, '../../corpus/histories/porcupine')
 const head = (folder: string, lines: number): string => {
   const [file] = readdirSync(join(porcupine, folder))

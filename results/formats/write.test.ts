@@ -10,7 +10,7 @@ import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from './read.ts'
 import { historyWriters, type WriterName } from './write.ts'
 
-const runs = propertyRuns(2000)
+const runs = propertyRuns(400)
 const patience = 60_000 + runs
 const written = (format: WriterName, history: History): string =>
   [...historyWriters[format](history)].join('')

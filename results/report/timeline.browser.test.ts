@@ -1,4 +1,3 @@
-/** @module-tag slow */
 import type { Page } from 'playwright-core'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { type EventInput, History, HistoryBuilder } from '../../checkers/core/history/history.ts'
@@ -277,9 +276,7 @@ test('a link to a missing operation in an empty history shows a message and no b
   await page.close()
 })
 
-test('the report of a million operations is under 40 MB and can be searched and navigated', {
-  tags: ['nightly'],
-}, async () => {
+test('the report of a million operations is under 40 MB and can be searched and navigated', async () => {
   const history = million()
   const { verdict } = sampleRun('set')
   const html = await htmlReport({ run: undefined, verdict, history })

@@ -1,7 +1,4 @@
-/**
- * Tests the public API, which is every entry in `exports` of package.json. Uses the output of the last `npm run build`.
- * @module-tag slow
- */
+/** Tests the public API, which is every entry in `exports` of package.json. Uses the output of the last `npm run build`. */
 import { rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'

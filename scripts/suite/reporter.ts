@@ -1,40 +1,34 @@
 /**
  * Vitest's default reporter, shortened so that a passing run fits a screen. Failures appear in full, with the console output
- * of the failed tests. In CI, a skipped test fails the run, because CI provides everything that the tests need.
- * Tests outside the suite, and those that lack an optional toolchain, are only counted.
+ * of the failed tests. In `.ci/run`, a skipped test fails the run, unless it lacks an optional toolchain.
  */
-import { writeFileSync } from 'node:fs'
 import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node'
-import { NOT_IN_SAMPLE, suite } from '../../checkers/testing/runs.ts'
 import {
   formatClosingLines,
   isAvoidableSkip,
-  type SuiteLimits,
   type TestOutcome,
+  type TestRunFacts,
 } from './closing-lines.ts'
-import { maySkipTests } from './tools.ts'
+import { mustRunEveryTest, type Tool, toolWords } from './tools.ts'
 
 const MIN_PROGRESS_INTERVAL_MS = 30_000
 
 const listOutcomes = (module: TestModule): readonly TestOutcome[] => {
-  const file = module.moduleId
   const outcomes = [...module.children.allTests()].map((test): TestOutcome => {
     const result = test.result()
-    const isLeftOut = test.tags.some((tag) => suite.skippedTags.includes(tag))
-    if (result.state === 'skipped')
-      return { file, state: 'skipped', note: isLeftOut ? NOT_IN_SAMPLE : result.note }
+    if (result.state === 'skipped') return { state: 'skipped', note: result.note }
     // A test that is still pending at the end was interrupted, so it counts as failed.
-    return { file, state: result.state === 'passed' ? 'passed' : 'failed' }
+    return { state: result.state === 'passed' ? 'passed' : 'failed' }
   })
   // A file that cannot be loaded, or whose hook fails, counts as one more failure.
-  return module.errors().length > 0 ? [...outcomes, { file, state: 'failed' }] : outcomes
+  return module.errors().length > 0 ? [...outcomes, { state: 'failed' }] : outcomes
 }
 
 export class ShortReporter extends DefaultReporter {
   private finishedFiles = 0
   private progressTimer: NodeJS.Timeout | undefined
 
-  constructor(private readonly limits: SuiteLimits) {
+  constructor(private readonly facts: TestRunFacts) {
     super({ silent: 'passed-only' })
   }
 
@@ -62,21 +56,23 @@ export class ShortReporter extends DefaultReporter {
     if (module.state() === 'failed') super.printTestModule(module)
   }
 
+  /** Adds the tools whose projects the command line left out, as `npm test` does. */
+  private listUnusedTools(): readonly Tool[] {
+    const isLeftOut = (tool: Tool): boolean =>
+      (tool === 'docker' || tool === 'browser') &&
+      !this.ctx.projects.some(({ name }) => name === tool)
+    return toolWords.filter((tool) => this.facts.unusedTools.includes(tool) || isLeftOut(tool))
+  }
+
   override onTestRunEnd(...end: Parameters<DefaultReporter['onTestRunEnd']>): void {
     clearTimeout(this.progressTimer)
     super.onTestRunEnd(...end)
-    const [modules, unhandledErrors] = end
-    for (const line of formatClosingLines(modules.flatMap(listOutcomes), this.limits))
-      this.log(line)
+    const [modules] = end
+    const facts = { ...this.facts, unusedTools: this.listUnusedTools() }
+    for (const line of formatClosingLines(modules.flatMap(listOutcomes), facts)) this.log(line)
 
     const withSkips = modules.filter((module) => listOutcomes(module).some(isAvoidableSkip))
-    // List the failed files so that .ci/run can retry them. The list stays empty if the run also failed for another reason.
-    const failedElsewhere = unhandledErrors.length > 0 || withSkips.some((module) => module.ok())
-    const failed = failedElsewhere ? [] : modules.filter((module) => !module.ok())
-    const list = process.env.SCHISM_FAILED_FILES
-    if (list) writeFileSync(list, failed.map(({ moduleId }) => `${moduleId}\n`).join(''))
-
-    if (maySkipTests() || withSkips.length === 0) return
+    if (!mustRunEveryTest || withSkips.length === 0) return
     const names = withSkips.map(({ relativeModuleId }) => relativeModuleId).join(', ')
     this.error(`CI must run every test, but tests were skipped in ${names}`)
     process.exitCode = 1

@@ -1,4 +1,4 @@
-/** The programs that some tests need besides Node, and whether this machine has them. */
+/** The programs that some tests need besides Node. The name of a test file says which: `queue.redis.docker.test.ts` needs two. */
 import { existsSync } from 'node:fs'
 import { whyNoLockstep } from '../../harness/backends/lockstep/environment.ts'
 import { whyNoEngine } from '../../harness/backends/shared/engine/engine.ts'
@@ -6,45 +6,39 @@ import { findOnPath } from '../../harness/base/platform.ts'
 
 export const INSTALL_COMMAND = 'sudo bash scripts/install-test-tools.sh'
 
-export interface MissingTool {
-  readonly name: string
-  readonly reason: string
-  /** Matches the paths of the test files that need the tool. */
-  readonly files: RegExp
+const CHROMIUM = '/usr/bin/chromium'
+
+/** Each tool, by the word for it in the name of a test file. */
+export const tools = {
+  docker: { name: 'Docker', whyMissing: whyNoEngine },
+  browser: {
+    name: 'a browser',
+    whyMissing: async () => (existsSync(CHROMIUM) ? undefined : `${CHROMIUM} does not exist`),
+  },
+  redis: {
+    name: 'Redis',
+    whyMissing: async () =>
+      findOnPath('redis-server') ? undefined : 'redis-server is not on the PATH',
+  },
+  lockstep: { name: 'the lockstep backend', whyMissing: whyNoLockstep },
+} as const satisfies Record<string, { name: string; whyMissing(): Promise<string | undefined> }>
+
+export type Tool = keyof typeof tools
+
+export const toolWords = Object.keys(tools) as readonly Tool[]
+
+/** Returns the tools that this host lacks, each with the reason. */
+export const findMissingTools = async (): Promise<ReadonlyMap<Tool, string>> => {
+  const missing = new Map<Tool, string>()
+  for (const tool of toolWords) {
+    const reason = await tools[tool].whyMissing()
+    if (reason !== undefined) missing.set(tool, reason)
+  }
+  return missing
 }
 
-export const findMissingTools = async (): Promise<readonly MissingTool[]> => {
-  const checkFile = (path: string) => (existsSync(path) ? undefined : `${path} does not exist`)
-  const noLockstep = await whyNoLockstep()
-  const tools = [
-    { name: 'Docker', reason: await whyNoEngine(), files: /\.docker\.test\.ts$/ },
-    {
-      name: 'QEMU',
-      reason: checkFile('/usr/bin/qemu-system-x86_64'),
-      files: /\/harness\/backends\/vm\/.*\.docker\.test\.ts$/,
-    },
-    { name: 'Chromium', reason: checkFile('/usr/bin/chromium'), files: /\.browser\.test\.ts$/ },
-    {
-      name: 'lockstep',
-      reason: noLockstep && `--cluster lockstep ${noLockstep}`,
-      files: /\.lockstep(\.docker)?\.test\.ts$/,
-    },
-    {
-      name: 'Redis',
-      reason: findOnPath('redis-server') ? undefined : 'redis-server is not on the PATH',
-      files:
-        /\/harness\/(executor\/queue\/(queue|attacks)|cli\/exit-codes|commands\/serve\/campaign\.browser)[.\w]*\.test\.ts$/,
-    },
-  ]
-  return tools.filter((tool): tool is MissingTool => tool.reason !== undefined)
-}
+/** Returns a pattern that matches the test files that need the tool. */
+export const filesThatNeed = (tool: Tool): string => `**/*.${tool}.{,*.}test.ts`
 
-/** Returns the missing tools that a test file needs. */
-export const listMissingFor = (
-  file: string,
-  missing: readonly MissingTool[],
-): readonly MissingTool[] => missing.filter(({ files }) => files.test(file))
-
-/** Whether skipped tests are acceptable. In CI they are not, unless the job sets SCHISM_MAY_SKIP. */
-export const maySkipTests = (env = process.env): boolean =>
-  env.CI !== 'true' || env.SCHISM_MAY_SKIP === 'true'
+/** `.ci/run` installs every tool, so there a missing tool or a skipped test is a failure. */
+export const mustRunEveryTest = process.env.SCHISM_EVERY_TEST === 'true'

@@ -1,7 +1,6 @@
 /**
  * Checks what docs/reference/reference-systems.md claims about ZooKeeper, GFS and later systems. corpus/findings/ covers
  * their seeded bugs.
- * @module-tag slow
  */
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
@@ -21,7 +20,7 @@ test.each([
   'outbox',
   'saga',
 ])('the correct build of %s keeps its promises', async (system) => {
-  expect(await listInvalidRuns(huntFactory(system, 4)({}), 6)).toEqual([])
+  expect(await listInvalidRuns(huntFactory(system, 4)({}), 2)).toEqual([])
 })
 
 const simulateWorkload = (

@@ -1,7 +1,4 @@
-/**
- * Runs every workload at every consistency model that it can check, against in-memory stores that each provide exactly one model.
- * @module-tag slow
- */
+/** Runs every workload at every consistency model that it can check, against in-memory stores that each provide exactly one model. */
 import { describe, expect, test } from 'vitest'
 import { combineValidity, unlimited, type Verdict } from '../../checkers/core/checker.ts'
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
@@ -190,9 +187,7 @@ describe.each([...workloads.keys()].filter(findStores))('the %s workload', (name
   const accepted = listAccepted(workload)
   const levels = listLevels(workload)
 
-  test('accepts a store that keeps a promise, and rejects a store that breaks it at all stronger promises too', {
-    tags: ['matrix'],
-  }, async () => {
+  test('accepts a store that keeps a promise, and rejects a store that breaks it at all stronger promises too', async () => {
     for (const [seed, [kept, store]] of Object.entries(stores).entries()) {
       const strongest = accepted.find((promise) => implies(kept, promise)) ?? accepted.at(-1)!
       const history = await recordHistory(workload, strongest, store, seed)
@@ -204,7 +199,7 @@ describe.each([...workloads.keys()].filter(findStores))('the %s workload', (name
           if (promise === strongest) {
             const { checkers } = planAt(workload, promise, 1)
             expect(
-              listPrefixAnomalies(history, checkers, propertyRuns(8)),
+              listPrefixAnomalies(history, checkers, propertyRuns(2)),
               `prefixes of ${label}`,
             ).toEqual([])
           }

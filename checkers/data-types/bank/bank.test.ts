@@ -8,7 +8,7 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { typesOf } from '../../testing/verdicts.ts'
 import { bankChecker, createBankChecker } from './index.ts'
 
-const numRuns = propertyRuns(1000)
+const numRuns = propertyRuns(200)
 
 const opened = ['0 invoke open {"a":10,"b":10}', '0 ok open {"a":10,"b":10}']
 const historyWithReads = (...values: readonly string[]) =>

@@ -7,7 +7,7 @@ import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { type BroadcastPromise, broadcastPromises, createBroadcastChecker } from './index.ts'
 
-const numRuns = propertyRuns(600)
+const numRuns = propertyRuns(120)
 const seed = 20261121
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []

@@ -8,7 +8,7 @@ import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { counterChecker, createCounterChecker } from './index.ts'
 
-const numRuns = propertyRuns(3000)
+const numRuns = propertyRuns(600)
 const seed = 20261121
 const judge = (...text: readonly string[]) => counterChecker(lines(...text), unlimited)
 

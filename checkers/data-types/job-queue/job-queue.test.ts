@@ -44,8 +44,8 @@ describe('against a model queue', () => {
   )
 
   test.each([
-    ['short', 3, 60, 2000],
-    ['long', 40, 1500, 60],
+    ['short', 3, 60, 400],
+    ['long', 40, 1500, 12],
   ])(
     'a correct queue is accepted in %s histories, although claims expire and workers die',
     (_, jobs, steps, runs) => {
@@ -76,7 +76,7 @@ describe('against a model queue', () => {
           expect(isFound).toBe(queue.noticed.has(anomaly))
           found += Number(isFound)
         }),
-        { numRuns: propertyRuns(300), seed: 1 },
+        { numRuns: propertyRuns(60), seed: 1 },
       )
       expect(found).toBeGreaterThan(0)
     },

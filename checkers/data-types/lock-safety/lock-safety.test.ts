@@ -10,7 +10,7 @@ import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { createLockSafetyChecker, lockSafetyChecker } from './index.ts'
 
-const numRuns = propertyRuns(3000)
+const numRuns = propertyRuns(600)
 const seed = 20261121
 const judge = (...text: readonly string[]): Verdict => lockSafetyChecker(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>

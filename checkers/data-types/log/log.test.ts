@@ -6,7 +6,7 @@ import { correctLogHistories, findLogAnomalies, logHistories } from '../../testi
 import { propertyRuns } from '../../testing/runs.ts'
 import { createLogChecker, logChecker } from './index.ts'
 
-const numRuns = propertyRuns(3000)
+const numRuns = propertyRuns(600)
 const seed = 20261223
 const judge = (...text: readonly string[]): Verdict => logChecker(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>

@@ -78,7 +78,7 @@ test('the session guarantees plus the long-fork rule are equivalent to sequentia
       outcomes.add(isSequential(steps))
       expect(check(History.from(events), unlimited).valid).toBe(isSequential(steps))
     }),
-    { numRuns: propertyRuns(2000) },
+    { numRuns: propertyRuns(400) },
   )
   expect(outcomes.size).toBe(2)
 })

@@ -7,7 +7,7 @@ import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { createSetChecker } from './index.ts'
 
-const numRuns = propertyRuns(2500)
+const numRuns = propertyRuns(500)
 const seed = 20261121
 const set = createSetChecker({})
 

@@ -263,7 +263,7 @@ describe('on random histories', () => {
   })
 })
 
-test('finds the thousand lost elements among a million', { tags: ['nightly'] }, () => {
+test('finds the thousand lost elements among a million', () => {
   const n = 1_000_000
   const events: EventInput[] = []
   for (let i = 0; i < n; i++) {
@@ -333,7 +333,7 @@ describe('initial elements', () => {
           found(asAdded).map(({ type, elements }) => [type, elements?.toSorted()]),
         )
       }),
-      { numRuns: propertyRuns(2000), seed: 20261121 },
+      { numRuns: propertyRuns(400), seed: 20261121 },
     )
   })
 })

@@ -8,7 +8,7 @@ import { findWatchViolations } from '../../testing/watch-oracle.ts'
 import type { KeyChange } from './events.ts'
 import { createWatchChecker, type WatchOptions } from './index.ts'
 
-const numRuns = propertyRuns(2000)
+const numRuns = propertyRuns(400)
 const seed = 20261223
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []

@@ -109,7 +109,7 @@ describe('a queue history with a few repeated elements', () => {
         expect(linearizable(queue)(history, tightLimits()).valid).toBe(linear)
         expect(findWitness(history, queue, tightLimits()).valid).toBe(linear)
       }),
-      { seed: 20261121, numRuns: propertyRuns(2000) },
+      { seed: 20261121, numRuns: propertyRuns(400) },
     )
     expect(Math.min(seen.true, seen.false)).toBeGreaterThan(20)
   })

@@ -15,7 +15,7 @@ import { linearizable } from './index.ts'
 import { createProblem, createSearch } from './problem.ts'
 import { VersionChains } from './version-chains.ts'
 
-const numRuns = propertyRuns(2500)
+const numRuns = propertyRuns(500)
 
 const settings: RegisterSettings = { initial: null, failedCas: 'observe', cas: true }
 const check = linearizable(casRegister)

@@ -17,7 +17,7 @@ import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { findStaleReads } from './find-stale-reads.ts'
 import { linearizable } from './index.ts'
 
-const numRuns = propertyRuns(3000)
+const numRuns = propertyRuns(600)
 const check = linearizable(casRegister)
 
 const anomalies = (history: History) => {

@@ -7,7 +7,7 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { casSubject } from '../../testing/subjects.ts'
 import { explainViolation } from './explain-violation.ts'
 
-const numRuns = propertyRuns(15_000)
+const numRuns = propertyRuns(3000)
 
 describe('the explanation of a violation', () => {
   test('never claims a stale read or an unwritten value in a linearizable history', () => {

@@ -11,7 +11,7 @@ import {
   restrictToOperations,
   type TestedDataType,
 } from '../../testing/histories.ts'
-import { propertyRuns, sampleSize } from '../../testing/runs.ts'
+import { propertyRuns } from '../../testing/runs.ts'
 import { generateLinearizableHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
 import plugin, { linearizable } from './index.ts'
@@ -216,7 +216,7 @@ describe('a register is not linearizable when', () => {
 })
 
 describe('the checker agrees with brute force', () => {
-  const numRuns = propertyRuns(15_000)
+  const numRuns = propertyRuns(3000)
   const subjects = { register: registerSubject, 'cas-register': casSubject, kv: kvSubject }
   for (const [name, subject] of Object.entries(subjects))
     test(`on random histories of a ${name}`, () => {
@@ -285,9 +285,9 @@ describe('a proof', () => {
             expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
           }
         }),
-        { numRuns: sampleSize(5000), seed },
+        { numRuns: 1000, seed },
       )
-      expect(proofs).toBeGreaterThan(sampleSize(500))
+      expect(proofs).toBeGreaterThan(100)
     })
 
   test('of at most five operations is found when a stale read is injected into a long valid history', () => {

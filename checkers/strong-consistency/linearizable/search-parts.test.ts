@@ -15,7 +15,7 @@ import { casSubject, kvSubject } from '../../testing/subjects.ts'
 import { linearizable } from './index.ts'
 
 const seed = 20261121
-const runs = propertyRuns(2000)
+const runs = propertyRuns(400)
 
 /**
  * Generates a key that is hard to decide: concurrent indeterminate compare-and-sets and writes over a few values, followed

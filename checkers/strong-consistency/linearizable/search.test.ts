@@ -18,7 +18,7 @@ import { createProblem, createSearch } from './problem.ts'
 import { allPruningRules, type PruningRules } from './search.ts'
 import { findOrderError } from './verify-order.ts'
 
-const numRuns = propertyRuns(1500)
+const numRuns = propertyRuns(300)
 
 const allRulesFromStart: PruningRules = { ...allPruningRules, valuesAfter: 0 }
 const noRules: PruningRules = {

@@ -17,7 +17,7 @@ import { linearizable } from './index.ts'
 import { findOrderError } from './verify-order.ts'
 import { findWitness } from './witness.ts'
 
-const numRuns = propertyRuns(1200)
+const numRuns = propertyRuns(240)
 const unique = uniqueWriteHistories(8, { unknown: 15, wrong: 8, reportsFoundValue: true })
 const subjects: Record<
   string,

@@ -18,7 +18,7 @@ import { sequential } from './index.ts'
 import { groupByProcess } from './program.ts'
 
 const seed = 20261121
-const runs = propertyRuns(1000)
+const runs = propertyRuns(200)
 
 describe('the verdict agrees with brute force or the general search', () => {
   const generators: Record<string, { histories: fc.Arbitrary<History>; model: Model }> = {

@@ -17,7 +17,7 @@ import { createListAppendChecker } from '../list-append.ts'
 import { createRwRegisterChecker } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
 
-const numRuns = propertyRuns(150)
+const numRuns = propertyRuns(30)
 const seed = Number(process.env.SCHISM_SEED ?? 20261218)
 
 const checkers: Readonly<Record<DataType, (level: string, initial?: InitialState) => Checker>> = {

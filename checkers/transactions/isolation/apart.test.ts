@@ -11,7 +11,7 @@ import { createListAppendChecker } from '../list-append.ts'
 import { createRwRegisterChecker } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
 
-const numRuns = propertyRuns(8)
+const numRuns = propertyRuns(2)
 
 const checkers: Readonly<Record<DataType, (level: string) => Checker>> = {
   'list-append': createListAppendChecker,

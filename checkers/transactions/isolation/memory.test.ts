@@ -53,9 +53,7 @@ describe.each<[string, Checker, History]>([
   ],
   ['rw-register, causal', createRwRegisterChecker('causal'), registers],
 ])('the checker for %s', (_, check, history) => {
-  test('uses little memory, reports it accurately, and is unknown if the limit is one byte too low', {
-    tags: ['matrix'],
-  }, () => {
+  test('uses little memory, reports it accurately, and is unknown if the limit is one byte too low', () => {
     const { reported, used } = measurePeakMemory(check, history)
     expect(reported / TRANSACTIONS).toBeLessThan(MAX_BYTES_PER_TRANSACTION)
     expect(used).toBeLessThan(reported * (1 + MAX_UNREPORTED_FRACTION))

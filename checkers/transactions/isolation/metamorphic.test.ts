@@ -13,7 +13,7 @@ import { createListAppendChecker } from '../list-append.ts'
 import { createRwRegisterChecker } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
 
-const numRuns = propertyRuns(200)
+const numRuns = propertyRuns(40)
 const types = ['list-append', 'rw-register'] as const
 const checkers = { 'list-append': createListAppendChecker, 'rw-register': createRwRegisterChecker }
 

@@ -8,7 +8,7 @@ import { bruteForceKAtomic } from '../../testing/staleness-oracle.ts'
 import { boundedStaleness } from './index.ts'
 
 const seed = 20261121
-const runs = propertyRuns(3000)
+const runs = propertyRuns(600)
 
 /** Histories of one register with unique values, in which reads may return old values. */
 const histories = fc

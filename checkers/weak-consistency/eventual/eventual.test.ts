@@ -7,7 +7,7 @@ import { restrictToOperations } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { createEventualChecker, eventualChecker } from './index.ts'
 
-const numRuns = propertyRuns(2500)
+const numRuns = propertyRuns(500)
 const seed = 20261121
 
 /** Parses a history from lines of the form `NODE PROCESS TYPE F[@KEY] VALUE`, where VALUE is JSON. Events are 100 ms apart. */

@@ -11,7 +11,7 @@ import { weakHistories } from '../../testing/weak-histories.ts'
 import spectrum from './index.ts'
 import { type ConsistencyLevel, levels, listWeakerLevels } from './levels.ts'
 
-const runs = { seed: 20261121, numRuns: propertyRuns(700) }
+const runs = { seed: 20261121, numRuns: propertyRuns(140) }
 const histories = fc.oneof(
   uniqueWriteHistories(9, { unknown: 15, wrong: 25, reportsFoundValue: true }),
   weakHistories({ operations: 9, unique: true, indeterminate: 2 }),

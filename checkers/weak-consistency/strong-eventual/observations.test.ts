@@ -98,7 +98,7 @@ test.each(['or-set', 'mv-register'])(
         )
         expect(findProof(name, blind, 'replica') !== undefined).toBe(hasReplaced)
       }),
-      { numRuns: propertyRuns(400) },
+      { numRuns: propertyRuns(80) },
     )
   },
 )

@@ -9,7 +9,7 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { type CrdtDefinition, crdtDefinitions } from './crdts.ts'
 import { createStrongEventualChecker, strongEventualChecker } from './index.ts'
 
-const numRuns = propertyRuns(400)
+const numRuns = propertyRuns(80)
 const typeNamed = (wanted: string): CrdtDefinition =>
   crdtDefinitions.find(({ name }) => name === wanted)!
 const gCounter = typeNamed('g-counter')

@@ -38,7 +38,6 @@ const project = (image: string) => ({
 
 test.skipIf(process.getuid?.() !== 0)(
   'a compose file with a build, a mounted file and a stdio client runs on a remote engine, by TLS',
-  { tags: ['nightly'] },
   async ({ onTestFinished }) => {
     const folder = mkdtempSync(join(tmpdir(), 'schism-isolated-'))
     onTestFinished(async () => {

@@ -1,7 +1,4 @@
-/**
- * One cluster on two engines, each in a network namespace of its own (`scripts/two-hosts.sh`).
- * @module-tag nightly
- */
+/** One cluster on two engines, each in a network namespace of its own (`scripts/two-hosts.sh`). */
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'

@@ -8,9 +8,7 @@ import { runSupervised } from './testing/supervised.ts'
 afterEach(() => void vi.unstubAllEnvs())
 
 // Installing gcc in an image takes a minute.
-test('without a compiler, the supervisor is built in a container', {
-  tags: ['nightly'],
-}, async () => {
+test('without a compiler, the supervisor is built in a container', async () => {
   const empty = mkdtempSync(join(tmpdir(), 'cache-'))
   vi.stubEnv('XDG_CACHE_HOME', empty)
   vi.stubEnv('PATH', empty)

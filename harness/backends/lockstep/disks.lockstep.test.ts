@@ -1,7 +1,4 @@
-/**
- * Disk faults and breakpoints, by their effect on programs.
- * @module-tag slow
- */
+/** Disk faults and breakpoints, by their effect on programs. */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,7 +1,4 @@
-/**
- * The supervisor's faults from the command line, on a program that keeps its data in a log.
- * @module-tag slow
- */
+/** The supervisor's faults from the command line, on a program that keeps its data in a log. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,7 +1,4 @@
-/**
- * Tests the `schism serve` page in a browser: the table, finished and live runs, comparison, and run history.
- * @module-tag slow
- */
+/** Tests the `schism serve` page in a browser: the table, finished and live runs, comparison, and run history. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

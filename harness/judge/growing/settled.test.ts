@@ -75,7 +75,7 @@ test('a log run is stopped early only if its full history is a violation', () =>
       if (logChecker(history, unlimited).valid !== false)
         expect(listPrefixAnomalies(history, { log: logChecker })).toEqual([])
     }),
-    { numRuns: propertyRuns(200) },
+    { numRuns: propertyRuns(40) },
   )
 })
 

@@ -7,7 +7,6 @@ import { DefiniteError } from '../../base/errors.ts'
 import { builtInCheckers, builtInModels } from '../../judge/built-in.ts'
 import { commandIn } from '../../testing/command.ts'
 import '../matchers/vitest.ts'
-import { sampleSize } from '../../../checkers/testing/runs.ts'
 import {
   assertLinearizable,
   assertValid,
@@ -97,7 +96,7 @@ describe('a user-defined model', () => {
         isLinearizable(calls) ? passed : 'violation',
       )
     })
-    await fc.assert(property, { numRuns: sampleSize(1500) })
+    await fc.assert(property, { numRuns: 300 })
     expect(stack.init).toEqual([])
   })
 

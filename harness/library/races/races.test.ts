@@ -1,4 +1,3 @@
-/** @module-tag slow */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type CallOf, defineModel, type Model } from '../check/index.ts'
@@ -44,20 +43,16 @@ const searchWallet = (isSafe: boolean, seed: number) => {
   })
 }
 
-test.each([1, 2, 3])(
-  'a lost update shrinks to two deposits of 1 (seed %i)',
-  { tags: ['matrix'] },
-  async (seed) => {
-    const { outcome, program, message } = await searchWallet(false, seed)
-    expect(outcome).toBe('violation')
-    expect(program.map(({ f, args }) => [f, ...args])).toEqual([
-      ['deposit', 1],
-      ['deposit', 1],
-    ])
-    expect(message).toContain('in the state 1, the model expects 2 from deposit(1)')
-    expect(message).toContain('get("w") runs')
-  },
-)
+test.each([1, 2, 3])('a lost update shrinks to two deposits of 1 (seed %i)', async (seed) => {
+  const { outcome, program, message } = await searchWallet(false, seed)
+  expect(outcome).toBe('violation')
+  expect(program.map(({ f, args }) => [f, ...args])).toEqual([
+    ['deposit', 1],
+    ['deposit', 1],
+  ])
+  expect(message).toContain('in the state 1, the model expects 2 from deposit(1)')
+  expect(message).toContain('get("w") runs')
+})
 
 test('the same seed gives the same result', async () => {
   expect(await searchWallet(false, 4)).toEqual(await searchWallet(false, 4))

@@ -16,9 +16,7 @@ const { replay, RunError, runTest } = (await import(
 const folder = mkdtempSync(join(tmpdir(), 'schism-library-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-test('the examples of docs/guides/library-runs.md pass, and their processes end by themselves', {
-  tags: ['slow'],
-}, async () => {
+test('the examples of docs/guides/library-runs.md pass, and their processes end by themselves', async () => {
   mkdirSync(join(folder, 'node_modules'))
   symlinkSync(root, join(folder, 'node_modules/schism'))
   const steps = readGuide('guides/library-runs.md').flatMap((section) => section.steps)

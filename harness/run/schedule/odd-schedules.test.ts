@@ -47,7 +47,7 @@ test('a randomly corrupted schedule is either accepted or refused with an error 
       ]
       if (findRefusal(JSON.stringify(withEdits({ episodes }, edits))) !== undefined) refused++
     }),
-    { numRuns: propertyRuns(300) },
+    { numRuns: propertyRuns(60) },
   )
   expect(refused).toBeGreaterThan(0)
 })

@@ -1,12 +1,10 @@
-/** @module-tag nightly */
 import { expect, it } from 'vitest'
-import { sampleSize } from '../../../checkers/testing/runs.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { randomSchedules } from './testing/random-schedules.ts'
 
 /** The three schedules from this seed on cover link, node, clock and disk faults, some of them overlapping. */
 const FIRST_SEED = 2
-const SCHEDULES = sampleSize(3)
+const SCHEDULES = 3
 
 it('after random schedules etcd accepts writes, no fault lingers, and every episode has evidence', async () => {
   const outcomes = await randomSchedules({

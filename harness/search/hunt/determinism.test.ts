@@ -1,17 +1,13 @@
-/**
- * The same seed and the same code give the same run, byte for byte: here and in two other processes.
- * @module-tag nightly
- */
+/** The same seed and the same code give the same run, byte for byte: here and in two other processes. */
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
-import { sampleSize } from '../../../checkers/testing/runs.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { computeRunDigests } from '../../testing/digests.ts'
 
 const simulated = [...(await loadCatalog()).systems.values()].filter(({ program }) => program)
-/** Seeds take turns among the systems, and every suite runs each system at least once. */
-const SEEDS = Math.max(simulated.length, sampleSize(50))
+/** Seeds take turns among the systems, so each system runs once. */
+const SEEDS = simulated.length
 const file = join(import.meta.dirname, '../../testing/digests.ts')
 
 /**

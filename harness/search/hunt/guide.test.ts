@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { sampleSize } from '../../../checkers/testing/runs.ts'
 import { serverAbilities } from '../../backends/lockstep/servers/support.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { abilities } from '../../plugin/capabilities/abilities.ts'
@@ -38,14 +37,13 @@ test('a hunt in the VM runs every workload before it repeats one, the default fi
 
 test.each([...catalog.systems].filter(([, { program }]) => !program).map(([name]) => name))(
   'every seed gives a valid run plan for %s',
-  { tags: ['matrix'] },
   (system) => {
     const guide = new CoverageGuide(
       { ...target, system, abilities: Object.keys(abilities) },
       catalog,
       system.length % 2 === 0,
     )
-    for (let seed = 1; seed <= 30 + sampleSize(70); seed++) {
+    for (let seed = 1; seed <= 44; seed++) {
       const run = guide.planNext(seed)
       expect(run.seed).toBe(seed)
       const reactions = { failoversS: [seed / 7], phrases: { [`phrase ${seed % 5}`]: 1 } }

@@ -1,4 +1,3 @@
-/** @module-tag slow */
 import { describe, expect, test } from 'vitest'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { Cluster } from '../../plugin/cluster.ts'

@@ -12,7 +12,7 @@ const collect = runInNewContext('gc') as () => void
 const MAX_BYTES_PER_RUN = 20_000
 const RUNS = 80
 
-test('the heap does not grow with the number of runs', { tags: ['nightly'] }, async () => {
+test('the heap does not grow with the number of runs', async () => {
   const catalog = await loadCatalog()
   const systems = [...catalog.systems].flatMap(([name, { program }]) =>
     program === undefined ? [] : [name],

@@ -1,4 +1,3 @@
-/** @module-tag slow */
 import { expect, test } from 'vitest'
 import { huntFactory, simulateSeed } from '../../testing/trials.ts'
 import { minimizeSeveralRuns } from './several-runs.ts'

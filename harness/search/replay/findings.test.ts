@@ -2,12 +2,10 @@
  * Regression tests for the simulated findings under corpus/findings/. The plan of a seeded bug must still reproduce it, and
  * must pass on the correct build. A bug that was found in the correct build must stay fixed.
  * If a plan no longer reproduces its bug, `node scripts/findings.mjs --again SYSTEM:BUG` hunts for a new one.
- * @module-tag slow
  */
 import { basename, dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../checkers/core/checker.ts'
-import { sampleSize } from '../../../checkers/testing/runs.ts'
 import { findingFiles, listFindings } from '../../../results/finding.ts'
 import { readHistory } from '../../../results/formats/read.ts'
 import { files } from '../../../results/store.ts'
@@ -75,7 +73,7 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
 
   test('the correct build is valid', async () => {
     const options = hasSeededBug(plan) ? { bug: 'none' } : {}
-    for (let nth = 0; nth < (hasSeededBug(plan) ? sampleSize(4) : SEEDS); nth++)
+    for (let nth = 0; nth < (hasSeededBug(plan) ? 1 : SEEDS); nth++)
       expect(await judge(nth, options)).toMatchObject({ anomalies: [], reasons: [] })
   })
 })

@@ -1,7 +1,4 @@
-/**
- * A run or finding from an untrusted source must not execute code or access files outside its folder.
- * @module-tag slow
- */
+/** A run or finding from an untrusted source must not execute code or access files outside its folder. */
 import { execFileSync } from 'node:child_process'
 import {
   cpSync,

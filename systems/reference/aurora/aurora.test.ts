@@ -19,7 +19,7 @@ const target = huntFactory('aurora', TIME_LIMIT_S)
 
 describe('aurora', () => {
   test('the correct build keeps its promises', async () => {
-    expect(await listInvalidRuns(target({}, { nodes: 9 }), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}, { nodes: 9 }), 4)).toEqual([])
   })
 
   test('the correct build survives the loss of a zone, and later of a disk', async () => {

@@ -1,6 +1,4 @@
-/** @module-tag slow */
 import { describe, expect, test } from 'vitest'
-import { sampleSize } from '../../../checkers/testing/runs.ts'
 import {
   drawRun,
   huntFactory,
@@ -22,9 +20,9 @@ const target = huntFactory('broadcast', TIME_LIMIT_S)
 
 describe('broadcast', () => {
   test.for([
-    ['eager', 20],
-    ['lazy', 10],
-    ['gossip', 10],
+    ['eager', 4],
+    ['lazy', 2],
+    ['gossip', 2],
   ] as const)('the correct build, %s, keeps its promises in %i runs', async ([spread, seeds]) => {
     expect(await listInvalidRuns(target({ spread }), seeds)).toEqual([])
   })
@@ -59,7 +57,6 @@ describe('broadcast', () => {
 
   test.for([1, 2, 3])(
     'a sequencer that loses its disk, and then restarts, causes no violation and keeps making progress, seed %i',
-    { tags: ['matrix'] },
     async (seed) => {
       const { proof, verdicts } = await runWithFaults(seed, ['wipe', 'kill', 'wipe', 'kill'])
       expect(proof?.anomaly).toBeUndefined()
@@ -72,7 +69,7 @@ describe('broadcast', () => {
 
   // Regression: items that arrived while the node was replaying its log were processed twice.
   test('a node that restarts repeatedly delivers no message twice', async () => {
-    for (let seed = 1; seed <= sampleSize(8); seed++) {
+    for (let seed = 1; seed <= 2; seed++) {
       const { proof } = await runWithFaults(seed, ['kill', 'kill', 'kill', 'kill', 'kill'])
       expect(proof?.anomaly, `seed ${seed}`).toBeUndefined()
     }

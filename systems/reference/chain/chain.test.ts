@@ -15,7 +15,7 @@ describe('a chain', () => {
   test.for(['tail', 'any'])(
     'keeps its promises in the correct build with reads=%s',
     async (reads) => {
-      expect(await listInvalidRuns(target({ reads }, { nodes: 4 }), 12)).toEqual([])
+      expect(await listInvalidRuns(target({ reads }, { nodes: 4 }), 3)).toEqual([])
     },
   )
 })

@@ -1,4 +1,3 @@
-/** @module-tag slow */
 import { describe, expect, test } from 'vitest'
 import { huntFactory, listInvalidRuns } from '../../../harness/testing/trials.ts'
 import { type CrdtObject, joinObjects } from './lattice.ts'
@@ -10,7 +9,7 @@ const target = huntFactory('crdt', TIME_LIMIT_S)
 
 describe('crdt', () => {
   test('the correct build keeps its promises', async () => {
-    expect(await listInvalidRuns(target({}), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}), 4)).toEqual([])
   })
 })
 

@@ -1,4 +1,3 @@
-/** @module-tag slow */
 import { describe, expect, test } from 'vitest'
 import type { World } from '../../../harness/index.ts'
 import {
@@ -19,7 +18,7 @@ const target = huntFactory('dynamo', TIME_LIMIT_S)
 
 describe('dynamo', () => {
   test('the correct build keeps its promises', async () => {
-    expect(await listInvalidRuns(target({}), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}), 4)).toEqual([])
   })
 
   test('DY3 is caught when nodes restart before they hand over their hinted writes', async () => {

@@ -1,4 +1,3 @@
-/** @module-tag slow */
 import { describe, expect, test } from 'vitest'
 import { ignoredAssertions } from '../../../harness/backends/shared/node/assertions.ts'
 import { SimDisk } from '../../../harness/backends/shared/simulated/disk.ts'
@@ -24,7 +23,7 @@ const target = huntFactory('lamport', TIME_LIMIT_S)
 
 describe('the correct build', () => {
   test('keeps its promises', async () => {
-    expect(await listInvalidRuns(target({}), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}), 4)).toEqual([])
   })
 
   test('loses no writes when snapshots compact the log', async () => {

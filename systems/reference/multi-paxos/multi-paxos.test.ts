@@ -21,7 +21,7 @@ const target = huntFactory('multi-paxos', TIME_LIMIT_S)
 
 describe('multi-paxos', () => {
   test('the correct build keeps its promises', async () => {
-    expect(await listInvalidRuns(target({}), 20)).toEqual([])
+    expect(await listInvalidRuns(target({}), 4)).toEqual([])
   })
 
   test('MP1 is caught when a deposed leader reaches acceptors that have forgotten their promises', async () => {

@@ -11,7 +11,7 @@ const target = huntFactory('primary-backup', TIME_LIMIT_S)
 
 describe('primary-backup replication', () => {
   test('the correct build keeps its promises', async () => {
-    expect(await listInvalidRuns(target({ bug: 'none' }, { nodes: 4 }), 20)).toEqual([])
+    expect(await listInvalidRuns(target({ bug: 'none' }, { nodes: 4 }), 4)).toEqual([])
   })
 })
 

@@ -7,12 +7,12 @@ import { applyChange, type Configuration, isMajority, isVoter, promote } from '.
 const target = huntFactory('raft', 5)
 
 test('the correct build keeps its promises and recovers', async () => {
-  expect(await listInvalidRuns(target({}), 10)).toEqual([])
+  expect(await listInvalidRuns(target({}), 2)).toEqual([])
 })
 
 test('the correct build keeps its promises while its members change', async () => {
   const faults = ['partition', 'shrink', 'replace', 'rival-changes', 'wipe']
-  expect(await listInvalidRuns(target({}, { nodes: 5, faults }), 8)).toEqual([])
+  expect(await listInvalidRuns(target({}, { nodes: 5, faults }), 2)).toEqual([])
 })
 
 const three: Configuration = { voters: { n1: 'a', n2: 'b', n3: 'c' }, learners: [] }

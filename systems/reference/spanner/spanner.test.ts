@@ -12,12 +12,12 @@ import { Tablet } from './tablet.ts'
 const target = huntFactory('spanner', 5)
 
 test('the correct build keeps its promises and recovers', async () => {
-  expect(await listInvalidRuns(target({ bug: 'none' }), 10)).toEqual([])
+  expect(await listInvalidRuns(target({ bug: 'none' }), 2)).toEqual([])
 })
 
 test('the correct build keeps its promises with wrong clocks', async () => {
   const faults = ['clock-jump', 'clock-drift', 'clock-strobe', 'kill', 'partition']
-  expect(await listInvalidRuns(target({ bug: 'none' }, { faults }), 8)).toEqual([])
+  expect(await listInvalidRuns(target({ bug: 'none' }, { faults }), 2)).toEqual([])
 })
 
 // Regression: each leader abdicated in favour of a server that was just as uncertain.

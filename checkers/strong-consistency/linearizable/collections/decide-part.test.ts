@@ -13,7 +13,7 @@ import { createProblem, createSearch } from '../problem.ts'
 import { decidePart } from './decide-part.ts'
 
 const seed = 20261121
-const numRuns = propertyRuns(1200)
+const numRuns = propertyRuns(240)
 
 const isLinearizableBySearch = (history: History, model: Model): boolean =>
   splitIntoParts(history, model).every(

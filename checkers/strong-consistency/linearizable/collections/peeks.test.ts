@@ -67,7 +67,7 @@ describe.each(collectionKinds)('a $model.name with peeks', (kind) => {
           ).toBe(false)
       }),
       // A smaller sample would contain too few histories of one verdict.
-      { numRuns: Math.max(250, propertyRuns(250)), seed },
+      { numRuns: Math.max(250, propertyRuns(50)), seed },
     )
     expect(Math.min(seen.true, seen.false)).toBeGreaterThan(12)
   })

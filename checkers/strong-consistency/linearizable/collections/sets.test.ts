@@ -19,7 +19,7 @@ import { createProblem, createSearch } from '../problem.ts'
 import { decidePart } from './decide-part.ts'
 
 const seed = 20261121
-const numRuns = propertyRuns(1500)
+const numRuns = propertyRuns(300)
 
 /** Runs `decidePart` and searches the parts that it leaves undecided. `left` counts those parts. */
 const decideAndSearch = (

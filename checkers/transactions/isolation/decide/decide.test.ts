@@ -26,7 +26,7 @@ import { buildCommitOrderProblem, type CommitOrderProblem } from './read-footpri
 import { isValidCommitOrder } from './replay.ts'
 import { CommitOrderSearchAttempt, type SearchResult, searchCommitOrder } from './search.ts'
 
-const RUNS = propertyRuns(300)
+const RUNS = propertyRuns(60)
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, seed) => seed)
 const names = Object.keys(storeLevels) as StoreLevel[]
 

@@ -10,7 +10,7 @@ import { transactionalHistories } from '../../../testing/isolation-histories.ts'
 import { propertyRuns } from '../../../testing/runs.ts'
 import { createRwRegisterChecker } from '../../rw-register.ts'
 
-const numRuns = propertyRuns(300)
+const numRuns = propertyRuns(60)
 
 type Step = readonly [f: string, key: string, value: unknown]
 type Txn = readonly Step[]

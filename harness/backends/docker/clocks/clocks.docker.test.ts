@@ -189,9 +189,7 @@ describe('the clocks of a docker cluster', () => {
     await clocks().clear('jump')
   })
 
-  it('can be shifted while processes constantly start and exit', {
-    tags: ['nightly'],
-  }, async () => {
+  it('can be shifted while processes constantly start and exit', async () => {
     const storm = 'for n in 1 2 3 4; do (while [ -e /tmp/storm ]; do /bin/true; done) & done; wait'
     const running = sh('n2', `touch /tmp/storm; ${storm}`)
     try {

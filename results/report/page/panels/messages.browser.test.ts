@@ -1,4 +1,3 @@
-/** @module-tag slow */
 import { expect, test } from 'vitest'
 import { htmlReport } from '../../html.ts'
 import { cutMessageLog } from '../../message-pieces.ts'

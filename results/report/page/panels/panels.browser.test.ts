@@ -1,7 +1,4 @@
-/**
- * Tests the report's panels in a browser, on recorded runs and on each way in which a run can end.
- * @module-tag slow
- */
+/** Tests the report's panels in a browser, on recorded runs and on each way in which a run can end. */
 
 import type { Page } from 'playwright-core'
 import { beforeAll, describe, expect, test } from 'vitest'

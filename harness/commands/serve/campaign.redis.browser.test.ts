@@ -1,7 +1,4 @@
-/**
- * A real campaign on a real queue, as the page of `schism serve` shows it.
- * @module-tag slow
- */
+/** A real campaign on a real queue, as the page of `schism serve` shows it. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

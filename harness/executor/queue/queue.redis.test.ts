@@ -1,7 +1,4 @@
-/**
- * Real workers on a real Redis. `npm run bench -- queue` does the same with 300 runs.
- * @module-tag slow
- */
+/** Real workers on a real Redis. `npm run bench -- queue` does the same with 300 runs. */
 import {
   appendFileSync,
   cpSync,
@@ -67,9 +64,7 @@ test('each run counts once, although a worker is killed and Redis loses everythi
   expect(readdirSync(here.env.TMPDIR)).toEqual([])
 })
 
-test('ci gives the same results, files and exit code with a local queue as without one', {
-  tags: ['nightly'],
-}, async () => {
+test('ci gives the same results, files and exit code with a local queue as without one', async () => {
   const run = { system: 'raft', workload: 'register', cluster: 'sim', timeLimit: 3, rate: 50 }
   const runs = [run, { ...run, options: { bug: 'RA4' } }]
   writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs, again: 1 }))
@@ -107,9 +102,7 @@ test('ci gives the same results, files and exit code with a local queue as witho
   expect(await play('--queue')).toEqual(alone)
 })
 
-test('workers with a different build, a different file or a full disk are reported, and the others do the work', {
-  tags: ['nightly'],
-}, async () => {
+test('workers with a different build, a different file or a full disk are reported, and the others do the work', async () => {
   const [other, stale, full] = ['other', 'stale', 'full'].map(makeFolder) as [
     string,
     string,
@@ -153,9 +146,7 @@ test('workers with a different build, a different file or a full disk are report
   }
 })
 
-test('a run that times out is an error, and the next run still executes', {
-  tags: ['nightly'],
-}, async () => {
+test('a run that times out is an error, and the next run still executes', async () => {
   const run = { system: 'raft', workload: 'register', cluster: 'sim' }
   const runs = [
     { ...run, timeLimit: '24h' },
@@ -172,9 +163,7 @@ test('a run that times out is an error, and the next run still executes', {
   expect(exitCode).toBe(253)
 })
 
-test('a worker on which every run fails is excluded, and its runs are retried elsewhere', {
-  tags: ['nightly'],
-}, async () => {
+test('a worker on which every run fails is excluded, and its runs are retried elsewhere', async () => {
   const broken = makeFolder('broken')
   for (const folder of [cwd, broken])
     writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')

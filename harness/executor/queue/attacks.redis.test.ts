@@ -1,7 +1,4 @@
-/**
- * Tests real workers and a real coordinator against an attacker who can read and write the queue's Redis.
- * @module-tag slow
- */
+/** Tests real workers and a real coordinator against an attacker who can read and write the queue's Redis. */
 
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
