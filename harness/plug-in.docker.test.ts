@@ -24,6 +24,7 @@ const parts = [
   'dist',
   'package.json',
   'downloads.lock.json',
+  'npm-locks',
   'tsconfig.json',
   'tsconfig.build.json',
 ]

@@ -44,4 +44,5 @@ for (const folder of [
     if (/\.(pl|sh|c|h|ld)$|hold\.s$/.test(file) && !file.includes('testing/'))
       cpSync(join(root, folder, file), join(root, 'dist', folder, file))
 
+cpSync(join(root, 'npm-locks'), join(root, 'dist/npm-locks'), { recursive: true })
 copyFileSync(join(root, 'downloads.lock.json'), join(root, 'dist', 'downloads.lock.json'))

@@ -1,7 +1,7 @@
 /**
- * `npx tsx scripts/pin-downloads.ts [amd64|arm64]`: adds missing digests to `downloads.lock.json`, and drops unused ones. It
- * never changes a digest; to update one, remove its line first. Needs micromamba and, for base images, Docker with access to
- * a registry. Only conda-forge's files depend on the architecture, which defaults to amd64.
+ * `npx tsx scripts/pin-downloads.ts [amd64|arm64]`: adds missing digests to `downloads.lock.json` and missing lock files to
+ * `npm-locks/`, and drops unused ones. It never changes a digest; to update one, remove its line first. Needs micromamba and,
+ * for base images, Docker with access to a registry. Only conda-forge's files depend on the architecture, which defaults to amd64.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -18,6 +18,7 @@ import { loadCatalog } from '../harness/base/catalog.ts'
 import { messageOf } from '../harness/base/errors.ts'
 import { withTempFolder } from '../harness/base/temp-folder.ts'
 import { debianReleases } from '../harness/plugin/container.ts'
+import { updateNpmLocks } from './npm-locks.ts'
 
 const [architecture = 'amd64'] = process.argv.slice(2)
 const platform = toCondaPlatform(architecture)
@@ -111,3 +112,4 @@ const pins = {
   condaFiles: Object.fromEntries(used.toSorted().map((file) => [file, condaFiles[file]])),
 }
 writeFileSync(PINS_FILE, `${JSON.stringify(pins, null, 2)}\n`)
+await updateNpmLocks()

@@ -1,6 +1,8 @@
 /** Installs packages with the real npm, from a registry on loopback. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,11 +10,16 @@ import { buffer } from 'node:stream/consumers'
 import { gzipSync } from 'node:zlib'
 import { pack } from 'tar-stream'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { aws4 } from '../../systems/s3/shared/signature.ts'
 import { EnvironmentError, UsageError } from './errors.ts'
-import { defineDriver, installNpmPackages } from './npm.ts'
+import { defineDriver, installNpmPackages, nameNpmPackages } from './npm.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'schism-npm-'))
-const published = { '1.0.0': '2020-01-01T00:00:00Z', '1.1.0': '2021-01-01T00:00:00Z' }
+const published = {
+  '1.0.0': '2020-01-01T00:00:00Z',
+  '1.1.0': '2021-01-01T00:00:00Z',
+  '1.13.2': '2022-01-01T00:00:00Z',
+}
 
 /** `driver` depends on any `codec`, and has an install script that fails. */
 const describePackage = (name: string, version: string) => ({
@@ -23,16 +30,24 @@ const describePackage = (name: string, version: string) => ({
 
 const packTarball = async (name: string, version: string): Promise<Buffer> => {
   const archive = pack()
+  // A fixed time gives the same bytes for each request.
+  const add = (file: string, text: string) =>
+    archive.entry({ name: `package/${file}`, mtime: new Date(0) }, text)
   const codec = name === 'driver' ? `, codec: require('codec').version` : ''
-  archive.entry({ name: 'package/package.json' }, JSON.stringify(describePackage(name, version)))
-  archive.entry({ name: 'package/index.js' }, `module.exports = { version: '${version}'${codec} }`)
+  add('package.json', JSON.stringify(describePackage(name, version)))
+  add('index.js', `module.exports = { version: '${version}'${codec} }`)
   archive.finalize()
   return gzipSync(await buffer(archive))
 }
 
+const computeIntegrity = async (name: string, version: string): Promise<string> =>
+  `sha512-${createHash('sha512')
+    .update(await packTarball(name, version))
+    .digest('base64')}`
+
 const registry = createServer(async ({ url, headers }, response) => {
   const [, name, tarball] = url!.split('/')
-  if (name !== 'driver' && name !== 'codec') return void response.writeHead(404).end('{}')
+  if (name === undefined || name === 'missing') return void response.writeHead(404).end('{}')
   if (tarball !== undefined) return void response.end(await packTarball(name, tarball))
   const versions = Object.keys(published).map((version) => {
     const dist = { tarball: `http://${headers.host}/${name}/${version}` }
@@ -59,7 +74,7 @@ test('a driver is installed once, without its scripts, with the dependencies of 
     defineDriver('driver', '1.0.0', '2020-06-01').load({ progress: (line) => lines.push(line) })
   expect(await load()).toEqual({ version: '1.0.0', codec: '1.0.0' })
   await load()
-  expect(lines).toEqual(['installing driver@1.0.0 from npm'])
+  expect(lines).toEqual(['installing driver@1.0.0 from npm (not pinned by a digest)'])
 })
 
 test('two runs can install the same packages at once', async () => {
@@ -71,9 +86,41 @@ test('two runs can install the same packages at once', async () => {
 
 test('a package that does not exist is a failure of the environment, and leaves nothing', async () => {
   await expect(defineDriver('missing', '1.0.0').load()).rejects.toThrow(EnvironmentError)
-  expect(readdirSync(join(home, 'schism/npm')).filter((name) => name.includes('-'))).toEqual([])
+  expect(readdirSync(join(home, 'schism/npm')).filter((name) => name.includes('draft'))).toEqual([])
 })
 
 test.each(['^1.0.0', 'latest', 'file:..'])('the version %s is refused', async (version) => {
   await expect(installNpmPackages({ versions: { codec: version } })).rejects.toThrow(UsageError)
+})
+
+/** Installs `driver` from a lock file that allows only `codec@1.0.0` with the given digest. */
+const installLocked = async (version: string, integrity: string): Promise<string> => {
+  const packages = { versions: { driver: version } }
+  const entries = {
+    '': { dependencies: packages.versions },
+    'node_modules/codec': { version: '1.0.0', integrity },
+    'node_modules/driver': {
+      ...describePackage('driver', version),
+      integrity: await computeIntegrity('driver', version),
+    },
+  }
+  const lock = JSON.stringify({ lockfileVersion: 3, packages: entries })
+  writeFileSync(join(home, `${nameNpmPackages(packages)}.json`), lock)
+  return installNpmPackages(packages, {}, home)
+}
+
+test('a lock file chooses the versions of indirect dependencies', async () => {
+  const folder = await installLocked('1.0.0', await computeIntegrity('codec', '1.0.0'))
+  expect(createRequire(join(folder, 'package.json'))('driver')).toMatchObject({ codec: '1.0.0' })
+})
+
+test('other bytes for an indirect dependency are refused in one line that names it', async () => {
+  await expect(installLocked('1.1.0', await computeIntegrity('other', '1.0.0'))).rejects.toThrow(
+    /^driver@1.1.0: the registry served other bytes for codec@1.0.0 than the lock file allows .*$/,
+  )
+})
+
+test('a built-in driver is not installed from a registry that serves other bytes', async () => {
+  await expect(aws4.load()).rejects.toThrow('the registry served other bytes for aws4@1.13.2')
+  expect(existsSync(join(home, 'schism/npm', nameNpmPackages(aws4.packages)))).toBe(false)
 })

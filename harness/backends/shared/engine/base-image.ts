@@ -6,6 +6,7 @@ import { chmod, mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { EnvironmentError, messageOf } from '../../../base/errors.ts'
+import { NOT_PINNED } from '../../../base/npm.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
 import type { DebianRelease } from '../../../plugin/container.ts'
 import {
@@ -19,7 +20,7 @@ import {
 } from './apt-sources.ts'
 import { nameBaseImage } from './dockerfile.ts'
 import { callEngine, type Engine } from './engine.ts'
-import { findDebianImage, NOT_PINNED, nameDebianImage } from './pins.ts'
+import { findDebianImage, nameDebianImage } from './pins.ts'
 import { findArchitecture, requireNativeImage } from './processor.ts'
 import { awaitProgressStream, pullImage } from './pull.ts'
 

@@ -4,7 +4,12 @@
  * same tag.
  */
 import { EnvironmentError, messageOf } from '../../../base/errors.ts'
-import { installNpmPackages, listPinnedPackages } from '../../../base/npm.ts'
+import {
+  installNpmPackages,
+  listPinnedPackages,
+  NOT_PINNED,
+  nameNpmPackages,
+} from '../../../base/npm.ts'
 import type { Image, ImageBuild, ImageSource } from '../../../plugin/container.ts'
 import type { Member } from '../../../plugin/members.ts'
 import type { ClusterRequest } from '../../cluster.ts'
@@ -19,7 +24,7 @@ import type { Engine } from './engine.ts'
 import { buildFolder } from './folder.ts'
 import { labelKeys } from './labels.ts'
 import { buildFromNpm, renderNpmDockerfile } from './npm.ts'
-import { findCondaFiles, NOT_PINNED, readPins } from './pins.ts'
+import { findCondaFiles, readPins } from './pins.ts'
 import {
   checkEmulation,
   chooseImageSources,
@@ -193,7 +198,7 @@ const ensureWithModules = async (
 ): Promise<PreparedImage> => {
   const { progress, signal } = request
   const base = await ensureDownloaded(engine, 'node', image, request)
-  const Dockerfile = `FROM ${base.name}\n# ${JSON.stringify(modules)}\nCOPY node_modules /opt/node_modules\n`
+  const Dockerfile = `FROM ${base.name}\n# ${nameNpmPackages(modules)}\nCOPY node_modules /opt/node_modules\n`
   const name = computeImageTag(label, Dockerfile, base.id)
   const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }

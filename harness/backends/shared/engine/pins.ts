@@ -16,8 +16,6 @@ export interface Pins {
 
 export const PINS_FILE = join(import.meta.dirname, '../../../../downloads.lock.json')
 
-export const NOT_PINNED = '(not pinned by a digest)'
-
 export const readPins = (): Pins => JSON.parse(readFileSync(PINS_FILE, 'utf8'))
 
 /** The name of Debian's published image. It has no registry prefix, so the engine uses its configured registry. */
