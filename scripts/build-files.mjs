@@ -20,7 +20,13 @@ import { root } from './setup.mjs'
 const listFiles = (folder) =>
   readdirSync(join(root, folder), { recursive: true }).map((file) => file.replaceAll(sep, '/'))
 
+/** Sources in other languages than TypeScript, which are copied unchanged. */
+const COPIED = /\.(pl|sh|c|h|def|ld)$|hold\.s$/
+
 for (const file of listFiles('dist')) {
+  // The supervisor is built from all C files of its folder, so an old one would break it.
+  if (file.startsWith('harness/') && COPIED.test(file) && !existsSync(join(root, file)))
+    rmSync(join(root, 'dist', file))
   const stem = /^(?:packed\/|types\/)?(.*?)(?:\.d\.ts|\.js)$/.exec(file)?.[1]
   if (stem === undefined || /\/page\/|^(browser|node_modules)\//.test(file)) continue
   const hasSource = ['.ts', '.tsx'].some((ending) => existsSync(join(root, stem + ending)))
@@ -41,7 +47,7 @@ for (const folder of [
   'harness/backends/vm',
 ])
   for (const file of listFiles(folder))
-    if (/\.(pl|sh|c|h|ld)$|hold\.s$/.test(file) && !file.includes('testing/'))
+    if (COPIED.test(file) && !file.includes('testing/'))
       cpSync(join(root, folder, file), join(root, 'dist', folder, file))
 
 cpSync(join(root, 'npm-locks'), join(root, 'dist/npm-locks'), { recursive: true })

@@ -6,7 +6,6 @@ import type {
 } from '../../plugin/capabilities/breakpoints.ts'
 import type { Random } from '../../plugin/random.ts'
 import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
-import { encodeStrings } from './supervisor.ts'
 
 /** The numbers of `supervisor/faults.h`. */
 const ACTIONS: Record<BreakpointAction, number> = { crash: 1, 'power-failure': 2, hold: 3 }
@@ -21,25 +20,27 @@ export const createLockstepBreakpoints = (nodes: SupervisedNodes, random: Random
   const { supervisor } = nodes
   const active = new Map<string, BreakpointAction>()
   const read: Breakpoints['read'] = async (name) => {
-    const [calls, thread] = await supervisor.ask('read-break', [findNodeIndex(nodes, name)])
-    return { isSet: active.has(name), calls, thread: thread === 0 ? undefined : thread }
+    const node = findNodeIndex(nodes, name)
+    const { calls, tid } = await supervisor.ask('read_breakpoint', { node })
+    return { isSet: active.has(name), calls, thread: tid === 0 ? undefined : tid }
   }
   return {
     set: async (names, { action, call, nth }) => {
       for (const name of names) {
-        const strings = encodeStrings([`${nth}`, `${random.int(0, 2 ** 31 - 1)}`])
-        supervisor.send(
-          'break',
-          [findNodeIndex(nodes, name), ACTIONS[action], CALLS[call]],
-          strings,
-        )
+        supervisor.send('set_breakpoint', {
+          node: findNodeIndex(nodes, name),
+          action: ACTIONS[action],
+          call: CALLS[call],
+          nth,
+          seed: random.int(0, 2 ** 31 - 1),
+        })
         active.set(name, action)
       }
     },
     clear: async (actions) => {
       const names = [...active].flatMap(([name, action]) => (actions.includes(action) ? name : []))
       for (const name of names) {
-        supervisor.send('break', [findNodeIndex(nodes, name)])
+        supervisor.send('clear_breakpoint', { node: findNodeIndex(nodes, name) })
         active.delete(name)
       }
       // The supervisor may be a little ahead. Its answer comes after the exit of a node that has just crashed.

@@ -28,11 +28,11 @@ export const createLockstepClocks = (
   const active = nodes.names.map(() => new Map<Skew['kind'], ActiveSkew>())
   const toNs = (ms: number): number => Math.round(milliseconds(ms))
 
-  const install = (index: number, skew: Skew): void => {
-    if (skew.kind === 'jump') supervisor.setClockOffset(index, toNs(skew.ms))
+  const install = (node: number, skew: Skew): void => {
+    if (skew.kind === 'jump') supervisor.setClockOffset(node, toNs(skew.ms))
     else if (skew.kind === 'drift')
-      supervisor.send('drift', [index, Math.round((skew.ppm / 1e6) * 2 ** 32)])
-    else supervisor.send('strobe', [index, toNs(skew.ms), toNs(skew.periodMs)])
+      supervisor.send('set_drift', { node, rate: Math.round((skew.ppm / 1e6) * 2 ** 32) })
+    else supervisor.send('set_strobe', { node, offset: toNs(skew.ms), period: toNs(skew.periodMs) })
   }
   const clear = (kind: Skew['kind']): void => {
     for (const [index, skews] of active.entries())
@@ -42,10 +42,10 @@ export const createLockstepClocks = (
     const index = findNodeIndex(nodes, name)
     const { pid } = await processes.state(name)
     if (pid === undefined) return []
-    const [offsetNs] = await supervisor.ask('read-clock', [index])
+    const { offset } = await supervisor.ask('read_clock', { node: index })
     const skews = active[index]!
     const wantedMs = sumSkewsMs(skews.values(), clock.now())
-    return [{ pid, process: name, offsetMs: offsetNs / 1e6, wantedMs, isSkewed: skews.size > 0 }]
+    return [{ pid, process: name, offsetMs: offset / 1e6, wantedMs, isSkewed: skews.size > 0 }]
   }
 
   return {

@@ -4,7 +4,6 @@ import { EnvironmentError } from '../../base/errors.ts'
 import type { DiskAnswer, Disks, PowerLoss } from '../../plugin/capabilities/disks.ts'
 import type { Random } from '../../plugin/random.ts'
 import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
-import { encodeStrings } from './supervisor.ts'
 
 const PROBE_BYTES = 4096
 /** The rate that a disk without a limit reports. */
@@ -15,7 +14,7 @@ const refuseFiles = async (): Promise<never> => {
   throw new EnvironmentError('--cluster lockstep cannot change the files of a node from outside')
 }
 
-type Condition = 'disk-stall' | 'disk-fill' | 'disk-fail' | 'disk-rate'
+type Condition = 'stall_disk' | 'fill_disk' | 'fail_disk'
 
 export class LockstepDisks implements Disks {
   /** For each node, the conditions that make its disk return errors now. */
@@ -35,7 +34,7 @@ export class LockstepDisks implements Disks {
   ) {
     this.errors = nodes.names.map(() => new Set())
     for (const [index, name] of nodes.names.entries())
-      nodes.supervisor.send('disk', [index], encodeStrings([locateData(name)]))
+      nodes.supervisor.send('add_disk', { node: index, folder: locateData(name) })
   }
 
   readonly list = refuseFiles
@@ -52,7 +51,7 @@ export class LockstepDisks implements Disks {
 
   /** Makes all changes durable. Call it when you wipe a data folder, or a power failure would bring old files back. */
   writeBack(names: readonly string[]): void {
-    for (const name of names) this.nodes.supervisor.send('write-back', [this.find(name)])
+    for (const name of names) this.nodes.supervisor.send('write_back', { node: this.find(name) })
   }
 
   /** Whether a node's disk has been full or failing since this time. A correct program may exit then. */
@@ -62,7 +61,7 @@ export class LockstepDisks implements Disks {
   }
 
   async probe(name: string): Promise<DiskAnswer> {
-    const [error] = await this.nodes.supervisor.ask('disk-probe', [this.find(name), PROBE_BYTES])
+    const { error } = await this.tryWrite(name, PROBE_BYTES)
     if (error === 0) return 'written'
     return error === MUST_WAIT ? 'waits' : getSystemErrorName(-error)
   }
@@ -72,52 +71,57 @@ export class LockstepDisks implements Disks {
   }
 
   async fail(names: readonly string[]): Promise<void> {
-    this.set('disk-fail', names, 1)
+    this.set('fail_disk', names, true)
   }
 
   async repair(names: readonly string[]): Promise<void> {
     await this.loseUnsynced(names)
-    this.set('disk-fail', names, 0)
+    this.set('fail_disk', names, false)
   }
 
   async stall(names: readonly string[]): Promise<void> {
-    this.set('disk-stall', names, 1)
+    this.set('stall_disk', names, true)
   }
 
   async release(): Promise<void> {
-    this.set('disk-stall', this.nodes.names, 0)
+    this.set('stall_disk', this.nodes.names, false)
   }
 
   async fill(names: readonly string[]): Promise<void> {
-    this.set('disk-fill', names, 1)
+    this.set('fill_disk', names, true)
   }
 
   async empty(): Promise<void> {
-    this.set('disk-fill', this.nodes.names, 0)
+    this.set('fill_disk', this.nodes.names, false)
   }
 
   async throttle(names: readonly string[], bytesPerSecond: number): Promise<void> {
-    this.set('disk-rate', names, bytesPerSecond)
+    for (const name of names)
+      this.nodes.supervisor.send('throttle_disk', { node: this.find(name), bytesPerSecond })
   }
 
-  async unthrottle(): Promise<void> {
-    this.set('disk-rate', this.nodes.names, 0)
+  unthrottle(): Promise<void> {
+    return this.throttle(this.nodes.names, 0)
   }
 
   async writeRate(name: string, bytes: number): Promise<number> {
-    const [, ns] = await this.nodes.supervisor.ask('disk-probe', [this.find(name), bytes])
-    return ns === 0 ? UNLIMITED_BYTES_PER_S : (bytes * 1e9) / ns
+    const { duration } = await this.tryWrite(name, bytes)
+    return duration === 0 ? UNLIMITED_BYTES_PER_S : (bytes * 1e9) / duration
   }
 
   private find(name: string): number {
     return findNodeIndex(this.nodes, name)
   }
 
-  private set(condition: Condition, names: readonly string[], value: number): void {
+  private tryWrite(name: string, size: number) {
+    return this.nodes.supervisor.ask('probe_disk', { node: this.find(name), size })
+  }
+
+  private set(condition: Condition, names: readonly string[], isOn: boolean): void {
     for (const index of names.map((name) => this.find(name))) {
-      this.nodes.supervisor.send(condition, [index, value])
-      if (condition !== 'disk-fill' && condition !== 'disk-fail') continue
-      if (value !== 0) this.errors[index]!.add(condition)
+      this.nodes.supervisor.send(condition, { node: index, isOn })
+      if (condition === 'stall_disk') continue
+      if (isOn) this.errors[index]!.add(condition)
       else if (this.errors[index]!.delete(condition))
         this.errorsEndedAt[index] = this.nodes.clock.now()
     }
@@ -125,13 +129,19 @@ export class LockstepDisks implements Disks {
 
   private async cutPower(node: string): Promise<PowerLoss> {
     const { supervisor } = this.nodes
-    const [[filesBack, bytesBack], [isLost, isKept]] = await Promise.all([
-      supervisor.ask('cut-power', [this.find(node), this.random.int(0, 2 ** 31 - 1)]),
-      supervisor.ask('test-power', [this.find(node)]),
+    const [loss, trial] = await Promise.all([
+      supervisor.ask('cut_power', { node: this.find(node), seed: this.random.int(0, 2 ** 31 - 1) }),
+      supervisor.ask('test_power', { node: this.find(node) }),
     ])
     // Another fault has started the node again. Undoing writes under a running process would corrupt its files.
-    if (filesBack < 0)
+    if (loss.files < 0)
       return { node, lostUnsynced: false, keptSynced: true, filesBack: 0, bytesBack: 0 }
-    return { node, lostUnsynced: isLost === 1, keptSynced: isKept === 1, filesBack, bytesBack }
+    return {
+      node,
+      lostUnsynced: trial.hasLostUnsynced,
+      keptSynced: trial.hasKeptSynced,
+      filesBack: loss.files,
+      bytesBack: loss.bytes,
+    }
   }
 }

@@ -13,7 +13,7 @@ import type {
 import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
 import type { LockstepControls } from './controls.ts'
-import { encodeStrings, Supervisor } from './supervisor.ts'
+import { Supervisor } from './supervisor.ts'
 
 /** The virtual time that a run may take beyond its time limit, to start and to recover. */
 const OVERTIME_S = 1800
@@ -125,8 +125,7 @@ const runTrialJob = async (place: 'sandbox' | 'machine'): Promise<undefined> => 
   const executable = await ensureSupervisor()
   const supervisor = await Supervisor.start(clock, { executable, seed: 0 })
   // The supervisor's folder stands in for an image, because both are in the cache.
-  if (place === 'machine')
-    supervisor.send('machine', [0], encodeStrings(['trial', dirname(executable)]))
+  if (place === 'machine') supervisor.createMachine(0, 'trial', { image: dirname(executable) })
   let errors = ''
   const exit = new Promise((onExit) => {
     const onOutput = (_: number, bytes: Buffer) => (errors += bytes)

@@ -1,5 +1,5 @@
 /**
- * Starts the supervisor and speaks its protocol (`supervisor/commands.c`). schism and the supervisor take turns on one virtual
+ * Starts the supervisor and speaks its protocol (`protocol.ts`). schism and the supervisor take turns on one virtual
  * clock: schism runs its events for an instant, and then lets the jobs run until its next event or their next output.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
@@ -8,6 +8,19 @@ import { EnvironmentError } from '../../base/errors.ts'
 import type { Companion, Scheduler } from '../shared/simulated/scheduler.ts'
 import type { StoppedNode } from './controls.ts'
 import { mapHostPids } from './host-pids.ts'
+import {
+  type Answer,
+  type Command,
+  type CommandArguments,
+  type Event,
+  type EventFields,
+  encodeMessage,
+  isQuestion,
+  type Message,
+  MessageReader,
+  type Question,
+  type QuestionArguments,
+} from './protocol.ts'
 
 export interface SupervisorOptions {
   /** The result of `ensureSupervisor`. */
@@ -50,20 +63,11 @@ export interface SupervisedJob {
   setPaused(isPaused: boolean): void
 }
 
-/** The numbers of a message; missing ones are 0. */
-type Numbers = readonly [number?, number?, number?]
-
-type Answer = readonly [number, number, text: string]
-
 const SPIN_LIMIT_MS = 10_000
 /** Where the supervisor mounts the root folder of the jobs. */
 export const SANDBOX = '/sys'
 /** After an interrupt, a turn of the supervisor may take this long. */
 const PATIENCE_MS = 1000
-const NO_BYTES = Buffer.alloc(0)
-
-export const encodeStrings = (strings: readonly string[]): Buffer =>
-  Buffer.from(strings.map((text) => `${text}\0`).join(''))
 
 export const findSignalNumber = (name: string): number => {
   // A compose file may also say `QUIT` or `3`.
@@ -86,14 +90,11 @@ export class Supervisor implements Companion {
   private readonly child: ChildProcessWithoutNullStreams
   private readonly closed: Promise<void>
   private readonly jobs = new Map<number, { listener: JobListener; backlogBytes: number }>()
-  private readonly questions: ((answer: Answer) => void)[] = []
+  private readonly questions: ((answer: never) => void)[] = []
   private startedJobs = 0
   private readonly owners = new Map<number, NonNullable<JobSpec['owner']>>()
   private readonly released: { readonly job: number; readonly pid: number }[] = []
   private commands: Buffer[] = []
-  /** The pieces of an unfinished event, and how many of its bytes have yet to come. */
-  private received: Buffer[] = []
-  private missing = 0
   private errors = ''
   /** The supervisor's clock. It lags behind while all threads sleep, and may be a few µs ahead after a turn. */
   private time = 0
@@ -111,7 +112,8 @@ export class Supervisor implements Companion {
     this.child = spawn(executable, argv, { detached: true, env: {} })
     // A failed write means that the supervisor has ended, which `close` reports.
     this.child.stdin.on('error', () => {})
-    this.child.stdout.on('data', (bytes: Buffer) => this.receive(bytes))
+    const reader = new MessageReader((message) => this.receive(message))
+    this.child.stdout.on('data', (bytes: Buffer) => reader.receive(bytes))
     this.child.stderr.setEncoding('utf8').on('data', (text) => (this.errors += text))
     this.child.on('error', ({ message }) => (this.errors += message))
     this.closed = new Promise((resolve) => {
@@ -142,17 +144,22 @@ export class Supervisor implements Companion {
 
   /** Shows a file or folder of the host to the jobs. */
   bind(source: string, target: string): void {
-    this.send('bind', [], encodeStrings([source, target]))
+    this.send('bind', { source, target })
+  }
+
+  /** @param image the folder with its files; without one, it has those of the sandbox */
+  createMachine(node: number, hostname: string, { image = '', user = 0, group = 0 } = {}): void {
+    this.send('create_machine', { node, hostname, image, user, group })
   }
 
   /** Sets how far the wall clock of a node is ahead. */
   setClockOffset(node: number, ns: number): void {
-    this.send('clock', [node, ns])
+    this.send('set_offset', { node, offset: ns })
   }
 
   /** From now on, the order of the threads follows another seed. */
   reseed(seed: number): void {
-    this.send('seed', [seed])
+    this.send('reseed', { seed })
   }
 
   startJob({ node, argv, env, folder, owner }: JobSpec, listener: JobListener): SupervisedJob {
@@ -161,21 +168,21 @@ export class Supervisor implements Companion {
     this.jobs.set(id, state)
     if (owner !== undefined) this.owners.set(id, owner)
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
-    this.send('start', [id, node, argv.length], encodeStrings([folder, ...argv, ...variables]))
+    this.send('start', { id, node, folder, argv, env: variables })
     return {
       id,
       get backlogBytes() {
         return state.backlogBytes
       },
-      write: (bytes) => this.send('input', [id], bytes),
-      signal: (name) => this.send('signal', [id, findSignalNumber(name)]),
-      setPaused: (isPaused) => this.send('pause', [id, Number(isPaused)]),
+      write: (bytes) => this.send('input', { job: id, bytes }),
+      signal: (name) => this.send('signal', { job: id, signal: findSignalNumber(name) }),
+      setPaused: (isPaused) => this.send('pause', { job: id, isPaused }),
     }
   }
 
   /** Sends a command that has an answer. No thread runs meanwhile. */
-  ask(name: string, numbers: Numbers): Promise<Answer> {
-    this.send(name, numbers)
+  ask<Q extends Question>(name: Q, values: QuestionArguments<Q>): Promise<Answer<Q>> {
+    this.enqueue(encodeMessage(name, values))
     return new Promise((resolve) => this.questions.push(resolve))
   }
 
@@ -188,7 +195,7 @@ export class Supervisor implements Companion {
   /** Stops all jobs for good, so that a debugger can attach to them. Returns the nodes that have had a job. */
   async release(): Promise<readonly StoppedNode[]> {
     this.scheduler.companion = undefined
-    this.send('release', [])
+    this.send('release', {})
     await this.run(0)
     const hostPids = mapHostPids(this.child.pid!)
     const folders = new Map([...this.owners.values()].map(({ name, folder }) => [name, folder]))
@@ -226,17 +233,21 @@ export class Supervisor implements Companion {
   }
 
   /** Queues a command. It goes out with the next `run`. */
-  send(name: string, [a = 0, b = 0, c = 0]: Numbers, bytes: Buffer = NO_BYTES): void {
+  send<C extends Command>(name: C, values: CommandArguments<C>): void {
+    this.enqueue(encodeMessage(name, values))
+  }
+
+  private enqueue(message: readonly Buffer[]): void {
     if (this.time < this.scheduler.now()) {
       this.time = this.scheduler.now()
-      this.send('advance', [this.time])
+      this.send('advance', { time: this.time })
     }
-    this.commands.push(Buffer.from(`${name} ${a} ${b} ${c} ${bytes.length}\n`), bytes)
+    this.commands.push(...message)
   }
 
   private async run(limit: number): Promise<void> {
     if (this.failure !== undefined) throw this.failure
-    this.send('run', [limit])
+    this.send('run', { limit })
     this.child.stdin.write(Buffer.concat(this.commands))
     this.commands = []
     await new Promise<void>((resolve, reject) => {
@@ -244,55 +255,45 @@ export class Supervisor implements Companion {
     })
   }
 
-  private receive(bytes: Buffer): void {
-    this.received.push(bytes)
-    this.missing -= bytes.length
-    // Joining the pieces of a long event each time would take quadratic time.
-    if (this.missing > 0) return
-    let rest = this.received.length > 1 ? Buffer.concat(this.received) : bytes
-    for (let lineEnd = rest.indexOf('\n'); lineEnd !== -1; lineEnd = rest.indexOf('\n')) {
-      const [name, ...words] = rest.toString('latin1', 0, lineEnd).split(' ')
-      const [a, b, c, size] = words.map(Number) as [number, number, number, number]
-      const end = lineEnd + 1 + size
-      this.missing = end - rest.length
-      if (this.missing > 0) break
-      this.handleEvent(name!, [a, b, c], rest.subarray(lineEnd + 1, end))
-      rest = rest.subarray(end)
-    }
-    this.received = rest.length > 0 ? [rest] : []
+  private receive({ name, time, values }: Message): void {
+    if (isQuestion(name)) {
+      const resolve = this.questions.shift()!
+      this.at(time, () => resolve(values as never))
+    } else this.handlers[name](values as never, time)
   }
 
-  private handleEvent(
-    name: string,
-    [a, b, time]: readonly [number, number, number],
-    bytes: Buffer,
-  ) {
-    if (name === 'done') {
+  private readonly handlers: { [E in Event]: (fields: EventFields<E>, time: number) => void } = {
+    done: ({ nextWake, steps, digest }, time) => {
       this.time = time
-      this.nextWake = a
-      this.steps = b
-      this.digest = bytes.toString()
+      this.nextWake = nextWake
+      this.steps = steps
+      this.digest = digest
       this.waiter!.resolve()
       this.waiter = undefined
-      return
-    }
-    if (name === 'answer') {
-      const resolve = this.questions.shift()!
-      this.scheduler.after(time - this.scheduler.now(), () => resolve([a, b, bytes.toString()]))
-      return
-    }
-    const job = this.jobs.get(a)!
-    const { listener } = job
-    const later = (callback: () => void) =>
-      this.scheduler.after(time - this.scheduler.now(), callback)
-    if (name === 'backlog') job.backlogBytes = b
-    else if (name === 'process') this.released.push({ job: a, pid: b })
-    else if (name === 'output') later(() => listener.onOutput(b as 1 | 2, bytes))
-    else if (name === 'crash') later(() => listener.onCrash?.())
-    else if (name === 'stuck') later(() => listener.onStuck(bytes.toString()))
-    else {
-      this.jobs.delete(a)
-      later(() => listener.onExit(b < 0 ? null : b, nameSignal(-b)))
-    }
+    },
+    released: (process) => this.released.push(process),
+    backlog: ({ job, size }) => {
+      this.jobs.get(job)!.backlogBytes = size
+    },
+    output: ({ job, fd, bytes }, time) =>
+      this.notify(job, time, (listener) => listener.onOutput(fd as 1 | 2, bytes)),
+    stuck: ({ job, reason }, time) =>
+      this.notify(job, time, (listener) => listener.onStuck(reason)),
+    crash: ({ job }, time) => this.notify(job, time, (listener) => listener.onCrash?.()),
+    exit: ({ job, code }, time) => {
+      this.notify(job, time, (listener) =>
+        listener.onExit(code < 0 ? null : code, nameSignal(-code)),
+      )
+      this.jobs.delete(job)
+    },
+  }
+
+  private notify(job: number, time: number, callback: (listener: JobListener) => void): void {
+    const { listener } = this.jobs.get(job)!
+    this.at(time, () => callback(listener))
+  }
+
+  private at(time: number, callback: () => void): void {
+    this.scheduler.after(time - this.scheduler.now(), callback)
   }
 }

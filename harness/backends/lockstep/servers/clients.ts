@@ -8,7 +8,6 @@ import type { Clients, OpenClient, Session, SetupRequest } from '../../../plugin
 import type { DataType } from '../../../plugin/data-types.ts'
 import type { Lockstep } from '../environment.ts'
 import { FIXED_VARIABLES, listHostFolders } from '../program-sandbox.ts'
-import { encodeStrings } from '../supervisor.ts'
 import type { ClientNews, GuestMethods, HostMethods, Layout } from './guest.ts'
 import { NodeLog } from './log.ts'
 import { Rpc } from './rpc.ts'
@@ -55,7 +54,7 @@ export class GuestClients {
     writeFileSync(supervisor.toHostPath(PROGRAM), program.code)
     for (const folder of program.drivers) supervisor.bind(folder, `${DRIVERS}/${basename(folder)}`)
     for (const folder of listHostFolders([process.execPath])) supervisor.bind(folder, folder)
-    supervisor.send('machine', [node], encodeStrings(['clients', '']))
+    supervisor.createMachine(node, 'clients')
     this.log = new NodeLog(clock)
     const argv = [process.execPath, ...NODE_FLAGS, PROGRAM, JSON.stringify(layout)]
     const job = supervisor.startJob(

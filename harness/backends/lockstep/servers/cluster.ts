@@ -179,7 +179,7 @@ class ServerCluster {
       list: (name) => pick(name).listProcesses(),
       signal: async (pids, signal) => {
         for (const pid of pids)
-          this.lockstep.supervisor.send('kill', [pid, findSignalNumber(signal)])
+          this.lockstep.supervisor.send('signal_process', { pid, signal: findSignalNumber(signal) })
       },
       wipe: onEach((node) => {
         node.wipe()

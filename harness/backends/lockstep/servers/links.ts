@@ -9,7 +9,7 @@ import type {
   Shaping,
   Traffic,
 } from '../../../plugin/capabilities/traffic.ts'
-import { encodeStrings, type Supervisor } from '../supervisor.ts'
+import type { Supervisor } from '../supervisor.ts'
 import { addressOf } from './machine.ts'
 
 const DISTRIBUTIONS = ['uniform', 'normal', 'pareto']
@@ -29,7 +29,7 @@ export class Links implements Network {
 
   async setGrudge(grudge: Grudge): Promise<void> {
     for (const link of this.all)
-      this.send('cut', link, Number(grudge[link.to]?.includes(link.from) ?? false))
+      this.set('cut_link', link, grudge[link.to]?.includes(link.from) ?? false)
   }
 
   clear(): Promise<void> {
@@ -37,14 +37,14 @@ export class Links implements Network {
   }
 
   async countDropped(): Promise<number> {
-    const answers = await Promise.all(this.all.map((link) => this.ask('read-cut', link)))
-    return answers.reduce((sum, [, dropped]) => sum + dropped, 0)
+    const answers = await Promise.all(this.all.map((link) => this.read(link)))
+    return answers.reduce((sum, { dropped }) => sum + dropped, 0)
   }
 
   probe(): ReturnType<Network['probe']> {
     return Promise.all(
       this.all.map(async (link) => {
-        const [isCut] = await this.ask('read-cut', link)
+        const { isCut } = await this.read(link)
         return { ...link, outcome: isCut ? 'dropped' : 'delivered' } as const
       }),
     )
@@ -56,7 +56,7 @@ export class Links implements Network {
     counts: (kind) =>
       Promise.all(
         (this.shaped.get(kind) ?? []).map(async (link) => {
-          const [, held] = await this.ask('read-hold', link)
+          const { held } = await this.read(link)
           return { link, packets: held, touched: held }
         }),
       ),
@@ -72,27 +72,33 @@ export class Links implements Network {
     this.unshape(shaping.kind)
     this.shaped.set(shaping.kind, links)
     for (const link of links)
-      if (shaping.kind === 'hold') this.send('hold', link, 1)
+      if (shaping.kind === 'hold') this.set('hold_link', link, true)
       else this.setDelay(link, shaping)
   }
 
   private unshape(kind: Shaping['kind']): void {
     for (const link of this.shaped.get(kind) ?? [])
-      if (kind === 'hold') this.send('hold', link, 0)
+      if (kind === 'hold') this.set('hold_link', link, false)
       else this.setDelay(link, { ms: 0, jitterMs: 0, distribution: 'uniform' })
     this.shaped.delete(kind)
   }
 
   private setDelay(link: Link, delay: Omit<Extract<Shaping, { kind: 'delay' }>, 'kind'>): void {
-    const [ns, jitterNs] = [delay.ms, delay.jitterMs].map((ms) => Math.round(milliseconds(ms)))
-    this.send('delay', link, ns!, `${jitterNs} ${DISTRIBUTIONS.indexOf(delay.distribution)}`)
+    this.supervisor.send('delay_link', {
+      ...this.findEnds(link),
+      delay: Math.round(milliseconds(delay.ms)),
+      jitter: Math.round(milliseconds(delay.jitterMs)),
+      distribution: DISTRIBUTIONS.indexOf(delay.distribution),
+    })
   }
 
   /** The supervisor draws all round trips at once. The call then takes as long as the requests would. */
   private async echo(link: Link, { count, gapMs = 2, waitMs = 500 }: EchoOptions): Promise<Echo> {
-    const trips = await Promise.all(Array.from({ length: count }, () => this.ask('echo', link)))
+    const ask = () => this.supervisor.ask('echo', this.findEnds(link))
+    const trips = await Promise.all(Array.from({ length: count }, ask))
     const replies = trips
-      .map(([ns], sequence) => ({ sequence, ms: ns / 1e6, atMs: sequence * gapMs + ns / 1e6 }))
+      .map(({ roundTrip }) => roundTrip / 1e6)
+      .map((ms, sequence) => ({ sequence, ms, atMs: sequence * gapMs + ms }))
       .filter(({ ms, atMs }) => ms >= 0 && atMs <= count * gapMs + waitMs)
       .toSorted((a, b) => a.atMs - b.atMs)
     const tookMs = replies.length < count ? count * gapMs + waitMs : (replies.at(-1)?.atMs ?? 0)
@@ -109,24 +115,25 @@ export class Links implements Network {
         (link) => (link.from === from && link.to === to) || (link.from === to && link.to === from),
       )
     const lists = this.all.filter(isNamed).map(async (link) => {
-      const [client, server] = this.findEnds(link).map(addressOf)
-      const [, , text] = await this.ask('connections', link, Number(resets))
-      return [...text.matchAll(/(\d+) (\d+)/g)].map(([, a, b]) => `${client}:${a} ${server}:${b}`)
+      const ends = this.findEnds(link)
+      const [client, server] = [ends.from, ends.to].map(addressOf)
+      const { lines } = await this.supervisor.ask('list_connections', { ...ends, resets })
+      return [...lines.matchAll(/(\d+) (\d+)/g)].map(([, a, b]) => `${client}:${a} ${server}:${b}`)
     })
     return (await Promise.all(lists)).flat()
   }
 
-  private findEnds({ from, to }: Link): readonly [number, number] {
+  private findEnds({ from, to }: Link): { from: number; to: number } {
     const missing = [from, to].find((name) => !this.names.includes(name))
     if (missing !== undefined) throw new EnvironmentError(`no node is called ${missing}`)
-    return [this.names.indexOf(from), this.names.indexOf(to)]
+    return { from: this.names.indexOf(from), to: this.names.indexOf(to) }
   }
 
-  private send(command: string, link: Link, value: number, text = ''): void {
-    this.supervisor.send(command, [...this.findEnds(link), value], encodeStrings([text]))
+  private set(command: 'cut_link' | 'hold_link', link: Link, isOn: boolean): void {
+    this.supervisor.send(command, { ...this.findEnds(link), isOn })
   }
 
-  private ask(question: string, link: Link, value = 0): ReturnType<Supervisor['ask']> {
-    return this.supervisor.ask(question, [...this.findEnds(link), value])
+  private read(link: Link) {
+    return this.supervisor.ask('read_link', this.findEnds(link))
   }
 }

@@ -41,7 +41,7 @@ const startMachine = async (spec: Omit<NodeSpec, 'argv'>, executable?: string) =
   const volumes = [{ name: 'shared', to: '/shared' }]
   const other = { ...plan, spec: { argv: [], settings: { volumes } } }
   const machine = createMachine(supervisor, plan, [plan, other])
-  const flushCommands = () => clock.run(supervisor.ask('processes', []))
+  const flushCommands = () => clock.run(supervisor.ask('list_processes', { job: 0 }))
   await flushCommands()
   return {
     machine,

@@ -17,7 +17,7 @@ import type { Peer } from '../../../plugin/members.ts'
 import { chooseDataFolder } from '../../shared/data-folder.ts'
 import { SDK_VARIABLE } from '../../shared/node/sdk-writer.ts'
 import { DATA_FOLDER, FIXED_VARIABLES } from '../program-sandbox.ts'
-import { encodeStrings, type JobSpec, SANDBOX, type Supervisor } from '../supervisor.ts'
+import { type JobSpec, SANDBOX, type Supervisor } from '../supervisor.ts'
 import { readTree } from './archive.ts'
 import type { ImageFiles } from './image-files.ts'
 
@@ -222,7 +222,7 @@ export const createMachine = (
   const { hostname = peer.name } = spec.settings ?? {}
   const node = all.indexOf(plan)
   const { uid, gid, home } = findUser(plan)
-  supervisor.send('machine', [node, uid, gid], encodeStrings([hostname, image.folder]))
+  supervisor.createMachine(node, hostname, { image: image.folder, user: uid, group: gid })
 
   const data = findData(plan)
   const mounts = planMounts(plan, node, data)
@@ -234,7 +234,7 @@ export const createMachine = (
   }
   const attach = (some: readonly Mount[]): void => {
     for (const { path, target } of some)
-      supervisor.send('mount', [node], encodeStrings([SANDBOX + path, target]))
+      supervisor.send('mount', { node, source: SANDBOX + path, target })
   }
   attach(mounts)
   writeFiles(supervisor, plan, all)
@@ -261,7 +261,7 @@ export const createMachine = (
         if (isEmptied) emptyFolder(supervisor.toHostPath(path))
       // Emptying a folder also removes the mounts inside it, such as a file of settings.
       attach(mounts.filter((mount) => isNested(mount, mounts)))
-      supervisor.send('renew-ipc', [node])
+      supervisor.send('renew_ipc', { node })
     },
   }
 }
@@ -271,10 +271,14 @@ const writeFiles = (
   plan: MachinePlan,
   all: readonly MachinePlan[],
 ): void => {
-  const write = (path: string, content: string | Buffer, mode = 0o644): void => {
-    const bytes = Buffer.concat([encodeStrings([toAbsolute(path)]), Buffer.from(content)])
-    supervisor.send('file', [all.indexOf(plan), mode], bytes)
-  }
+  const node = all.indexOf(plan)
+  const write = (path: string, content: string | Buffer, mode = 0o644): void =>
+    supervisor.send('write_file', {
+      node,
+      path: toAbsolute(path),
+      mode,
+      content: Buffer.from(content),
+    })
   const { hostname = plan.peer.name, texts = [], copies = [] } = plan.spec.settings ?? {}
   write('/etc/hosts', formatHosts(plan, all))
   write('/etc/hostname', `${hostname}\n`)

@@ -2,7 +2,6 @@
 import { constants } from 'node:os'
 import { expect, test } from 'vitest'
 import { seconds, sleep } from '../../../base/clock.ts'
-import { encodeStrings } from '../supervisor.ts'
 import { withTwoNodes } from '../testing/two-nodes.ts'
 import { Links } from './links.ts'
 
@@ -25,8 +24,7 @@ const runPair = (
   disturb: (links: Links, wait: (s: number) => Promise<void>) => Promise<unknown> = async () => {},
 ) =>
   withTwoNodes(async ({ supervisor, clock, names, run }) => {
-    for (const [index, name] of names.entries())
-      supervisor.send('machine', [index], encodeStrings([name, '']))
+    for (const [index, name] of names.entries()) supervisor.createMachine(index, name)
     const python = (code: string): string => `exec python3 -S -c '${PRELUDE}${code}'`
     const outputs = Promise.all([run('a', python(client)), run('b', python(server))])
     await disturb(new Links(supervisor, clock, names), (s) => sleep(clock, seconds(s)))
@@ -128,11 +126,10 @@ test('a process that changes its user sees itself as the owner of files', async 
 
 test('System V objects belong to one machine, and end with its restart', () =>
   withTwoNodes(async ({ supervisor, names, run }) => {
-    for (const [index, name] of names.entries())
-      supervisor.send('machine', [index], encodeStrings([name, '']))
+    for (const [index, name] of names.entries()) supervisor.createMachine(index, name)
     const count = (node: 'a' | 'b') => run(node, 'tail -n +2 /proc/sysvipc/shm | wc -l')
     await run('a', 'ipcmk --shmem 1')
     expect([await count('a'), await count('b')]).toEqual(['1', '0'])
-    supervisor.send('renew-ipc', [0])
+    supervisor.send('renew_ipc', { node: 0 })
     expect(await count('a')).toBe('0')
   }))

@@ -89,7 +89,7 @@ export class ServerNode implements StartingNode {
     let by: Ending['by'] = 'itself'
     this.isEnding = true
     const signal = this.plan.spec.stopSignal ?? 'SIGTERM'
-    supervisor.send('kill', [pid, findSignalNumber(signal)])
+    supervisor.send('signal_process', { pid, signal: findSignalNumber(signal) })
     this.setPaused(false)
     const cancel = clock.after(milliseconds(graceMs), () => {
       by = 'killed'
@@ -105,14 +105,14 @@ export class ServerNode implements StartingNode {
   }
 
   async readState(): Promise<ProcessState> {
-    const [pid, isPaused] = await this.context.supervisor.ask('processes', [this.job?.id ?? 0])
+    const { firstPid: pid, isPaused } = await this.askForProcesses()
     if (pid === 0) return { state: 'gone', pid: undefined, cpuNs: undefined }
     return { state: isPaused ? 'paused' : 'running', pid, cpuNs: undefined }
   }
 
   async listProcesses(): Promise<readonly NodeProcess[]> {
-    const [, , text] = await this.context.supervisor.ask('processes', [this.job?.id ?? 0])
-    return [...text.matchAll(/^(\d+) ([01]) (.*)$/gm)]
+    const { lines } = await this.askForProcesses()
+    return [...lines.matchAll(/^(\d+) ([01]) (.*)$/gm)]
       .toReversed()
       .map(([, pid, stopped, command]) => ({
         pid: Number(pid),
@@ -169,6 +169,10 @@ export class ServerNode implements StartingNode {
 
   async readLastLines(count: number): Promise<readonly string[]> {
     return this.log.readLast(count)
+  }
+
+  private askForProcesses() {
+    return this.context.supervisor.ask('list_processes', { job: this.job?.id ?? 0 })
   }
 
   private requireDataFolder(): string {

@@ -27,7 +27,7 @@ static bool is_counted(const Thread *thread, const Breakpoint *breakpoint) {
 static void crash(const Node *node, const Breakpoint *breakpoint) {
   FOR_EACH(Job, job, jobs) {
     if (job->node != node || job->status >= 0) continue;
-    send_event("crash", job->id, 0, NULL, 0);
+    SEND(crash, .job = job);
     signal_job(job, SIGKILL);
   }
   if (breakpoint->action == POWER_FAILURE) cut_power(&find_disk(node)->log, breakpoint->seed);

@@ -106,7 +106,7 @@ void feed_jobs(void) {
     }
     if (backlog->size == job->reported_backlog) continue;
     job->reported_backlog = backlog->size;
-    send_event("backlog", job->id, backlog->size, NULL, 0);
+    SEND(backlog, .job = job, .size = backlog->size);
   }
 }
 
@@ -114,12 +114,14 @@ void feed_jobs(void) {
  * If the host refuses a namespace or a filter, `become_job` fails, and that must not look like a crash of the program. Only its
  * message can be in the pipe, because the supervisor takes over all writes once the filter is installed.
  */
-static void report_failed_start(const Job *job) {
+static void report_failed_start(Job *job) {
   char text[256] = "could not be started: ";
   size_t length = strlen(text);
   fcntl(job->outputs[1], F_SETFL, O_NONBLOCK);
   ssize_t size = read(job->outputs[1], text + length, sizeof text - length);
-  if (size > 0) send_event("stuck", job->id, 0, text, length + size - strlen("\n"));
+  if (size <= 0) return;
+  text[length + size - strlen("\n")] = 0;
+  SEND(stuck, .job = job, .reason = text);
 }
 
 /* Removes the jobs whose first process has ended. Returns whether there were any. */
@@ -134,7 +136,7 @@ bool report_ended_jobs(void) {
     forget_dead_threads();
     int code = WIFSIGNALED(job->status) ? -WTERMSIG(job->status) : WEXITSTATUS(job->status);
     if (code == FAILURE_CODE) report_failed_start(job);
-    send_event("exit", job->id, code, NULL, 0);
+    SEND(exit, .job = job, .code = code);
     close(job->input);
     close(job->outputs[0]);
     close(job->outputs[1]);
@@ -153,12 +155,12 @@ void give_up(Thread *thread, const char *format, ...) {
   va_start(arguments, format);
   vsnprintf(reason, sizeof reason, format, arguments);
   va_end(arguments);
-  send_event("stuck", thread->process->job->id, 0, reason, strlen(reason));
+  SEND(stuck, .job = thread->process->job, .reason = reason);
   signal_job(thread->process->job, SIGKILL);
 }
 
 /* Like `give_up`, for places where waiting for the job's end could swallow the stop of the running thread. */
 void give_up_after_turn(Job *job, const char *reason) {
-  send_event("stuck", job->id, 0, reason, strlen(reason));
+  SEND(stuck, .job = job, .reason = reason);
   job->status = W_EXITCODE(0, SIGKILL);
 }

@@ -106,9 +106,10 @@ const char *enter_machine(const Node *node) {
   return machine->root;
 }
 
-/* Answers with the ID of the first process, and with one line "PID IS_STOPPED COMMAND" for each process. */
-void list_processes(const Job *job) {
-  Bytes text = {0};
+/* Returns one line "PID IS_STOPPED COMMAND" for each process, valid until the next call. */
+const char *list_processes(const Job *job) {
+  static Bytes text;
+  text.size = 0;
   FOR_EACH(Process, process, processes) {
     if (process->job != job || process->has_ended) continue;
     char line[4096];
@@ -119,8 +120,8 @@ void list_processes(const Job *job) {
     line[size] = '\n';
     append(&text, line, size + 1);
   }
-  send_event("answer", job ? job->first_pid : 0, job && job->is_paused, text.data, text.size);
-  free(text.data);
+  append(&text, "", 1);
+  return text.data;
 }
 
 void signal_process(pid_t pid, int signal) {

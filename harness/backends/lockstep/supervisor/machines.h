@@ -30,7 +30,7 @@ void mount_into_machine(const Node *node, const char *source, const char *target
 void write_into_machine(const Node *node, const char *path, mode_t mode, Bytes content);
 void renew_ipc(const Node *node);
 const char *enter_machine(const Node *node);
-void list_processes(const Job *job);
+const char *list_processes(const Job *job);
 void signal_process(pid_t pid, int signal);
 
 /* interfaces.c */
@@ -69,11 +69,8 @@ void add_connection(Side client, Side server);
 int find_server_port(const Node *client, int port);
 long move_packets(void);
 void release_link(const Link *link);
-void list_connections(const Node *client, const Node *server, bool resets);
+const char *list_connections(const Node *client, const Node *server, bool resets);
 
 /* users.c */
 Handler handle_get_id, handle_set_id, handle_chown;
 void show_owner(const Thread *thread, uid_t *user, gid_t *group);
-
-/* machine-commands.c */
-bool execute_machine_command(const char *name, long a, long b, long c, Bytes bytes);

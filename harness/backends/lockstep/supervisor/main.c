@@ -1,4 +1,4 @@
-/* Usage: supervisor SEED SPIN_LIMIT_MS [TRACE_FILE]. See supervisor.h for the idea, and commands.c for the protocol. */
+/* Usage: supervisor SEED SPIN_LIMIT_MS [TRACE_FILE]. See supervisor.h for the idea, and protocol.def for the protocol. */
 #include "supervisor.h"
 #include <sched.h>
 #include <stddef.h>

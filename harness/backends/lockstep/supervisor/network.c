@@ -205,9 +205,10 @@ void release_link(const Link *link) {
     }
 }
 
-/* Answers with one line "CLIENT_PORT SERVER_PORT" for each open connection. A reset reaches both sides at once. */
-void list_connections(const Node *client, const Node *server, bool resets) {
-  Bytes text = {0};
+/* Returns one line "CLIENT_PORT SERVER_PORT" for each open connection, valid until the next call. A reset reaches both sides at once. */
+const char *list_connections(const Node *client, const Node *server, bool resets) {
+  static Bytes text;
+  text.size = 0;
   FOR_EACH(Connection, connection, connections) {
     const Stream *there = &connection->streams[0], *back = &connection->streams[1];
     if (there->from.node != client || back->from.node != server || connection->is_broken) continue;
@@ -215,6 +216,6 @@ void list_connections(const Node *client, const Node *server, bool resets) {
     append(&text, line, sprintf(line, "%d %d\n", there->from.port, back->from.port));
     connection->is_broken = resets;
   }
-  send_event("answer", 0, 0, text.data, text.size);
-  free(text.data);
+  append(&text, "", 1);
+  return text.data;
 }

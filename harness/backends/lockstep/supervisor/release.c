@@ -12,5 +12,5 @@ void release_jobs(void) {
     ptrace(PTRACE_DETACH, thread->tid, 0, 0);
   }
   FOR_EACH(Process, process, processes)
-    if (!process->has_ended) send_event("process", process->job->id, process->pid, NULL, 0);
+    if (!process->has_ended) SEND(released, .job = process->job, .pid = process->pid);
 }

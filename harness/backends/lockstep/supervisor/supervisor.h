@@ -10,7 +10,7 @@
  * Each stop costs about 10 µs of the processor. The idea of a user-space scheduler over ptrace is that of rr (O'Callahan et al.,
  * "Engineering Record and Replay for Deployability", 2017) and DetTrace (Navarro Leija et al., "Reproducible Containers", 2020).
  *
- * schism controls the supervisor through its standard input and output (commands.c). All times are in ns.
+ * schism controls the supervisor through its standard input and output (protocol.def). All times are in ns.
  */
 #pragma once
 #define _GNU_SOURCE
@@ -164,6 +164,8 @@ typedef struct Thread {
   } window;         /* in which the watchdog measures its speed */
 } Thread;
 
+#include "protocol.h"
+
 /* support.c */
 #define FAILURE_CODE 125
 _Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
@@ -186,12 +188,6 @@ void enter_namespaces(void);
 void create_sandbox(void);
 void bind_into_sandbox(const char *source, const char *target);
 static inline long now(void) { return clock_page->now; }
-
-/* commands.c */
-Node *find_node(long index);
-void serve_commands(void);
-void send_answer(long a, long b);
-void send_event(const char *name, long a, long b, const void *data, size_t size);
 
 /* jobs.c */
 extern Job *jobs;
@@ -290,7 +286,6 @@ bool is_on_file(const Thread *thread);
 
 /* faults.c; faults.h has the rest */
 void handle_with_faults(Thread *thread, Handler *handle);
-bool execute_fault_command(const char *name, long a, long b, long c, const char *strings);
 
 /* polling.c */
 Handler handle_epoll_wait, handle_poll, handle_select;

@@ -152,7 +152,7 @@ static int find_job_output(const Thread *thread, const struct stat *file) {
 static void write_job_output(Thread *thread, int fd) {
   size_t sent = 0, size;
   while (sent < MAX_WRITE && (size = read_buffers(thread, sent, part, MAX_OUTPUT_PART)) > 0) {
-    send_event("output", thread->process->job->id, fd, part, size);
+    SEND(output, .job = thread->process->job, .fd = fd, .bytes = {part, size});
     if (fd == 1) add_to_digest(part, size);
     sent += size;
   }

@@ -51,7 +51,7 @@ export const runSupervised = async (
   const supervisor = await Supervisor.start(clock, { ...options, executable, seed })
   for (const folder of SYSTEM_FOLDERS) supervisor.bind(folder, folder)
   for (const [source, target] of mounts) supervisor.bind(source, target)
-  if (options.hasMachine) supervisor.send('machine', [0, 70, 80], Buffer.from('machine\0\0'))
+  if (options.hasMachine) supervisor.createMachine(0, 'machine', { user: 70, group: 80 })
 
   const printed = { 1: '', 2: '' }
   let stuck: string | undefined

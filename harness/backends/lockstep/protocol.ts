@@ -1,0 +1,165 @@
+/**
+ * The messages between schism and the supervisor. `supervisor/protocol.def` has the same table and explains each row, and
+ * `supervisor/protocol.c` describes the encoding. Fields travel in the order in which they are listed. All times are in ns.
+ */
+
+interface FieldTypes {
+  integer: number
+  flag: boolean
+  /** The index of a node. */
+  node: number
+  /** The ID of a job. */
+  job: number
+  text: string
+  texts: readonly string[]
+  bytes: Buffer
+}
+
+export type Fields = Readonly<Record<string, keyof FieldTypes>>
+type Values<F extends Fields> = { readonly [Name in keyof F]: FieldTypes[F[Name]] }
+
+const NODE = { node: 'node' } as const
+const LINK = { from: 'node', to: 'node' } as const
+const JOB = { job: 'job' } as const
+
+export const COMMANDS = {
+  run: { limit: 'integer' },
+  advance: { time: 'integer' },
+  reseed: { seed: 'integer' },
+  bind: { source: 'text', target: 'text' },
+  start: { id: 'integer', ...NODE, folder: 'text', argv: 'texts', env: 'texts' },
+  input: { ...JOB, bytes: 'bytes' },
+  signal: { ...JOB, signal: 'integer' },
+  signal_process: { pid: 'integer', signal: 'integer' },
+  pause: { ...JOB, isPaused: 'flag' },
+  release: {},
+  set_offset: { ...NODE, offset: 'integer' },
+  set_drift: { ...NODE, rate: 'integer' },
+  set_strobe: { ...NODE, offset: 'integer', period: 'integer' },
+  create_machine: { ...NODE, hostname: 'text', image: 'text', user: 'integer', group: 'integer' },
+  mount: { ...NODE, source: 'text', target: 'text' },
+  write_file: { ...NODE, path: 'text', mode: 'integer', content: 'bytes' },
+  renew_ipc: NODE,
+  cut_link: { ...LINK, isOn: 'flag' },
+  hold_link: { ...LINK, isOn: 'flag' },
+  delay_link: { ...LINK, delay: 'integer', jitter: 'integer', distribution: 'integer' },
+  add_disk: { ...NODE, folder: 'text' },
+  stall_disk: { ...NODE, isOn: 'flag' },
+  fail_disk: { ...NODE, isOn: 'flag' },
+  fill_disk: { ...NODE, isOn: 'flag' },
+  throttle_disk: { ...NODE, bytesPerSecond: 'integer' },
+  write_back: NODE,
+  set_breakpoint: { ...NODE, action: 'integer', call: 'integer', nth: 'integer', seed: 'integer' },
+  clear_breakpoint: NODE,
+} as const satisfies Record<string, Fields>
+
+/** The arguments of each question, and its answer. */
+export const QUESTIONS = {
+  list_processes: [JOB, { firstPid: 'integer', isPaused: 'flag', lines: 'text' }],
+  read_clock: [NODE, { offset: 'integer' }],
+  read_link: [LINK, { isCut: 'flag', dropped: 'integer', held: 'integer' }],
+  echo: [LINK, { roundTrip: 'integer' }],
+  list_connections: [{ ...LINK, resets: 'flag' }, { lines: 'text' }],
+  probe_disk: [
+    { ...NODE, size: 'integer' },
+    { error: 'integer', duration: 'integer' },
+  ],
+  cut_power: [
+    { ...NODE, seed: 'integer' },
+    { files: 'integer', bytes: 'integer' },
+  ],
+  test_power: [NODE, { hasLostUnsynced: 'flag', hasKeptSynced: 'flag' }],
+  read_breakpoint: [NODE, { calls: 'integer', tid: 'integer' }],
+} as const satisfies Record<string, readonly [Fields, Fields]>
+
+export const EVENTS = {
+  done: { nextWake: 'integer', steps: 'integer', digest: 'text' },
+  released: { ...JOB, pid: 'integer' },
+  output: { ...JOB, fd: 'integer', bytes: 'bytes' },
+  backlog: { ...JOB, size: 'integer' },
+  stuck: { ...JOB, reason: 'text' },
+  crash: JOB,
+  exit: { ...JOB, code: 'integer' },
+} as const satisfies Record<string, Fields>
+
+export type Command = keyof typeof COMMANDS
+export type Question = keyof typeof QUESTIONS
+export type Event = keyof typeof EVENTS
+export type CommandArguments<C extends Command> = Values<(typeof COMMANDS)[C]>
+export type QuestionArguments<Q extends Question> = Values<(typeof QUESTIONS)[Q][0]>
+export type Answer<Q extends Question> = Values<(typeof QUESTIONS)[Q][1]>
+export type EventFields<E extends Event> = Values<(typeof EVENTS)[E]>
+
+/** An event or an answer, with the time at which the supervisor sent it. */
+export interface Message {
+  readonly name: Event | Question
+  readonly time: number
+  readonly values: Values<Fields>
+}
+
+export const isQuestion = (name: string): name is Question => name in QUESTIONS
+
+const toBytes = (value: string | readonly string[] | Buffer): Buffer => {
+  if (Buffer.isBuffer(value)) return value
+  return Buffer.from(typeof value === 'string' ? value : value.map((text) => `${text}\0`).join(''))
+}
+
+export const encodeMessage = (name: Command | Question, values: Values<Fields>): Buffer[] => {
+  const contents: Buffer[] = []
+  const integers = Object.keys(isQuestion(name) ? QUESTIONS[name][0] : COMMANDS[name]).map(
+    (field) => {
+      const value = values[field]!
+      if (typeof value === 'number' || typeof value === 'boolean') return Number(value)
+      const bytes = toBytes(value)
+      contents.push(bytes)
+      return bytes.length
+    },
+  )
+  return [Buffer.from(`${[name, ...integers].join(' ')}\n`), ...contents]
+}
+
+/** Splits the supervisor's output into messages. */
+export class MessageReader {
+  /** The pieces of an unfinished message, and how many of its bytes have yet to come. */
+  private received: Buffer[] = []
+  private missing = 0
+
+  constructor(private readonly onMessage: (message: Message) => void) {}
+
+  receive(bytes: Buffer): void {
+    this.received.push(bytes)
+    this.missing -= bytes.length
+    // Joining the pieces of a long message each time would take quadratic time.
+    if (this.missing > 0) return
+    let rest = this.received.length > 1 ? Buffer.concat(this.received) : bytes
+    while (rest.includes('\n')) {
+      const { message, size } = decodeMessage(rest)
+      this.missing = size - rest.length
+      if (this.missing > 0) break
+      this.onMessage(message)
+      rest = rest.subarray(size)
+    }
+    this.received = rest.length > 0 ? [rest] : []
+  }
+}
+
+/** Decodes the first message. It is incomplete if `size` exceeds the length of `bytes`. */
+const decodeMessage = (bytes: Buffer): { message: Message; size: number } => {
+  const lineEnd = bytes.indexOf('\n')
+  const [name, time, ...integers] = bytes.toString('latin1', 0, lineEnd).split(' ') as [
+    Message['name'],
+    ...string[],
+  ]
+  const fields: Fields = isQuestion(name) ? QUESTIONS[name][1] : EVENTS[name]
+  const values: Record<string, Values<Fields>[string]> = {}
+  let size = lineEnd + 1
+  for (const [index, [field, type]] of Object.entries(fields).entries()) {
+    const integer = Number(integers[index])
+    if (type === 'text' || type === 'bytes') {
+      const content = bytes.subarray(size, size + integer)
+      values[field] = type === 'text' ? content.toString() : content
+      size += integer
+    } else values[field] = type === 'flag' ? integer !== 0 : integer
+  }
+  return { message: { name, time: Number(time), values }, size }
+}
