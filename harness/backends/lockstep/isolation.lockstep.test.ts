@@ -1,11 +1,20 @@
 import { once } from 'node:events'
-import { chmodSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
 import { execa } from 'execa'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ensureSupervisor } from './build.ts'
 import { mapHostPids } from './host-pids.ts'
+import { encodeMessage } from './protocol.ts'
 import type { Supervisor } from './supervisor.ts'
 import { ensureCases, runCases } from './testing/cases.ts'
 import { runSupervised, SANITIZERS } from './testing/supervised.ts'
@@ -158,12 +167,22 @@ describe('a job', () => {
 
 describe('no process survives SIGKILL', () => {
   /** Plays schism: starts a job whose child has left its session and which then spins, so the supervisor reads no input. */
+  const argv = [
+    '/bin/sh',
+    '-c',
+    'setsid sleep 999 & sleep 1; echo ready; sleep 1; while :; do :; done',
+  ]
+  const commands = [
+    ...['/bin', '/lib', '/lib64', '/usr']
+      .filter(existsSync)
+      .map((path) => encodeMessage('bind', { source: path, target: path })),
+    encodeMessage('start', { id: 1, node: 0, folder: '/', argv, env: [] }),
+    encodeMessage('run', { limit: 9e9 }),
+    encodeMessage('run', { limit: 9e9 }),
+  ]
   const SCHISM = `
-    const job = ['/', '/bin/sh', '-c', 'setsid sleep 999 & sleep 1; echo ready; sleep 1; while :; do :; done'].join('\\0') + '\\0'
     const { stdin, stdout, pid } = require('child_process').spawn(process.argv[1], ['1', '600000'], { detached: true })
-    for (const folder of ['/bin', '/lib', '/lib64', '/usr'].filter(require('fs').existsSync))
-      stdin.write('bind 0 0 0 ' + (2 * folder.length + 2) + '\\n' + folder + '\\0' + folder + '\\0')
-    stdin.write('start 1 0 3 ' + job.length + '\\n' + job + 'run 9000000000 0 0 0\\n'.repeat(2))
+    stdin.write(${JSON.stringify(commands.flat().join(''))})
     stdout.once('data', () => console.log(pid))`
 
   test.each(['schism', 'the outer supervisor', 'the inner supervisor'])('of %s', async (victim) => {
