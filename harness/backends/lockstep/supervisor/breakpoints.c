@@ -1,4 +1,7 @@
-/* A breakpoint counts the calls of a node. Just before the n-th call runs, it crashes the node or holds the thread. */
+/*
+ * A breakpoint counts the calls of a node. Just before the n-th call runs, it crashes the node or
+ * holds the thread.
+ */
 #include "faults.h"
 
 Breakpoint *find_breakpoint(const Node *node) {
@@ -6,7 +9,10 @@ Breakpoint *find_breakpoint(const Node *node) {
   return &breakpoints[node - nodes];
 }
 
-/* A write goes to a file of the data folder. A send goes to a socket, or to the job's standard output. */
+/*
+ * A write goes to a file of the data folder. A send goes to a socket, or to the job's standard
+ * output.
+ */
 static bool is_counted(const Thread *thread, const Breakpoint *breakpoint) {
   long call = thread->registers.orig_rax;
   if (breakpoint->call == ANY_CALL) return thread->faults.is_step;

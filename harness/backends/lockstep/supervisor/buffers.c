@@ -1,4 +1,7 @@
-/* Copies bytes from and to the buffers of a call that reads or writes, whichever way the call lists them. */
+/*
+ * Copies bytes from and to the buffers of a call that reads or writes, whichever way the call lists
+ * them.
+ */
 #include "supervisor.h"
 #include <limits.h>
 #include <sys/socket.h>
@@ -6,7 +9,8 @@
 
 /* Lists the buffers of the thread's call, and returns their number. */
 static size_t list_buffers(const Thread *thread, struct iovec buffers[IOV_MAX]) {
-  struct msghdr message = {.msg_iov = (void *)argument(thread, 1), .msg_iovlen = argument(thread, 2)};
+  struct msghdr message = {.msg_iov = (void *)argument(thread, 1),
+                           .msg_iovlen = argument(thread, 2)};
   switch (thread->registers.orig_rax) {
   case SYS_sendmsg:
   case SYS_recvmsg:
@@ -30,7 +34,8 @@ size_t measure_buffers(const Thread *thread) {
   return size;
 }
 
-static size_t copy(const Thread *thread, size_t offset, struct iovec here, typeof(process_vm_readv) move) {
+static size_t copy(const Thread *thread, size_t offset, struct iovec here,
+                   typeof(process_vm_readv) move) {
   struct iovec buffers[IOV_MAX];
   size_t count = list_buffers(thread, buffers), first = 0;
   while (first < count && offset >= buffers[first].iov_len) offset -= buffers[first++].iov_len;
@@ -41,7 +46,10 @@ static size_t copy(const Thread *thread, size_t offset, struct iovec here, typeo
   return size < 0 ? 0 : size;
 }
 
-/* Copies at most `size` bytes, which start `offset` bytes into the buffers. Returns how many it has copied. */
+/*
+ * Copies at most `size` bytes, which start `offset` bytes into the buffers. Returns how many it has
+ * copied.
+ */
 size_t read_buffers(const Thread *thread, size_t offset, void *data, size_t size) {
   return copy(thread, offset, (struct iovec){data, size}, process_vm_readv);
 }

@@ -1,4 +1,7 @@
-/* The table of trapped system calls, and the seccomp filter that follows from it. The kernel runs all other calls unseen. */
+/*
+ * The table of trapped system calls, and the seccomp filter that follows from it. The kernel runs
+ * all other calls unseen.
+ */
 #include "machines.h"
 #include <linux/audit.h>
 #include <linux/filter.h>
@@ -154,17 +157,31 @@ static const Call calls[] = {
 };
 
 /*
- * These calls fail as on an old kernel, and programs fall back to older ones. They would work in the background, bypass the
- * handlers of `read` and `write`, or show on which processor a thread runs.
+ * These calls fail as on an old kernel, and programs fall back to older ones. They would work in
+ * the background, bypass the handlers of `read` and `write`, or show on which processor a thread
+ * runs.
  */
 static const int missing_calls[] = {
-    SYS_io_uring_setup, SYS_io_setup, SYS_rseq,     SYS_epoll_pwait2, SYS_futex_waitv,
-    SYS_pidfd_open,     SYS_vmsplice,
-    SYS_tee,            SYS_preadv2,  SYS_pwritev2, SYS_copy_file_range, SYS_perf_event_open,
-    SYS_pidfd_send_signal, SYS_openat2,
+    SYS_io_uring_setup,
+    SYS_io_setup,
+    SYS_rseq,
+    SYS_epoll_pwait2,
+    SYS_futex_waitv,
+    SYS_pidfd_open,
+    SYS_vmsplice,
+    SYS_tee,
+    SYS_preadv2,
+    SYS_pwritev2,
+    SYS_copy_file_range,
+    SYS_perf_event_open,
+    SYS_pidfd_send_signal,
+    SYS_openat2,
 };
 
-/* The supervisor's child is root on the host if schism is, and these calls would set the host's clock. */
+/*
+ * The supervisor's child is root on the host if schism is, and these calls would set the host's
+ * clock.
+ */
 static const int forbidden_calls[] = {SYS_settimeofday, SYS_clock_settime, SYS_adjtimex,
                                       SYS_clock_adjtime};
 
@@ -209,7 +226,10 @@ static void add_socket_option_rule(Filter *filter) {
   add(filter, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
 }
 
-/* Only the handler of SIGSEGV matters (rdtsc.c), and a shell sets dozens of others for each command. */
+/*
+ * Only the handler of SIGSEGV matters (rdtsc.c), and a shell sets dozens of others for each
+ * command.
+ */
 static void add_sigaction_rule(Filter *filter) {
   add(filter, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_rt_sigaction, 0, 4));
   add_load(filter, offsetof(struct seccomp_data, args));

@@ -1,4 +1,7 @@
-/* Serves the commands and questions of protocol.def. Those for disks and breakpoints are in faults.c. */
+/*
+ * Serves the commands and questions of protocol.def. Those for disks and breakpoints are in
+ * faults.c.
+ */
 #include "machines.h"
 
 SERVE(run) {

@@ -1,9 +1,11 @@
 /*
- * New connections. A connection to another machine consists of two: from the client to the supervisor on the client's machine,
- * and from the supervisor to the server on the server's machine. Both programs see the addresses that they expect.
+ * New connections. A connection to another machine consists of two: from the client to the
+ * supervisor on the client's machine, and from the supervisor to the server on the server's
+ * machine. Both programs see the addresses that they expect.
  *
- * While the handshake is under way, the client's socket connects to a port that never answers. So the kernel shows it as
- * connecting, to `poll` and to every other call. After a round trip, the supervisor points the socket at the relay instead.
+ * While the handshake is under way, the client's socket connects to a port that never answers. So
+ * the kernel shows it as connecting, to `poll` and to every other call. After a round trip, the
+ * supervisor points the socket at the relay instead.
  */
 #include "machines.h"
 #include <netinet/tcp.h>
@@ -20,7 +22,8 @@ typedef struct Handshake {
   const Node *client, *server;
   int port;
   long due;
-  bool is_answered; /* whether the answer arrives at `due`; otherwise the client sends its SYN again then */
+  /* Whether the answer arrives at `due`. Otherwise the client sends its SYN again then. */
+  bool is_answered;
 } Handshake;
 
 static Handshake *handshakes;
@@ -143,7 +146,10 @@ static const Node *find_other_node(const Node *own, uint32_t host) {
   return index < MAX_NODES && nodes[index].machine && &nodes[index] != own ? &nodes[index] : NULL;
 }
 
-/* Reads the address of `bind` or `connect`. Returns false unless it is an Internet address on a machine. */
+/*
+ * Reads the address of `bind` or `connect`. Returns false unless it is an Internet address on a
+ * machine.
+ */
 static bool read_address(const Thread *thread, struct sockaddr_in6 *address) {
   *address = (struct sockaddr_in6){0};
   size_t size = earlier((unsigned)argument(thread, 2), sizeof *address);
@@ -151,9 +157,13 @@ static bool read_address(const Thread *thread, struct sockaddr_in6 *address) {
          (address->sin6_family == AF_INET || address->sin6_family == AF_INET6);
 }
 
-/* Whether a datagram is for a group. Without SO_BROADCAST, Linux refuses a broadcast in a container too. */
+/*
+ * Whether a datagram is for a group. Without SO_BROADCAST, Linux refuses a broadcast in a container
+ * too.
+ */
 static bool is_for_many(int socket, uint32_t host) {
-  bool is_broadcast = host == INADDR_BROADCAST || ((host & IN_CLASSA_NET) == SUBNET && (host & 0xff) == 0xff);
+  bool is_broadcast =
+      host == INADDR_BROADCAST || ((host & IN_CLASSA_NET) == SUBNET && (host & 0xff) == 0xff);
   return IN_MULTICAST(host) || (is_broadcast && read_option(socket, SO_BROADCAST) > 0);
 }
 
@@ -176,7 +186,10 @@ static bool refuse_message(Thread *thread, int socket, struct msghdr message) {
   return true;
 }
 
-/* Gives up a job that sends a datagram to another machine, because only TCP is relayed. Returns whether it has done so. */
+/*
+ * Gives up a job that sends a datagram to another machine, because only TCP is relayed. Returns
+ * whether it has done so.
+ */
 bool refuse_datagram(Thread *thread, int socket) {
   if (!is_datagram_on_machine(thread, socket)) return false;
   long call = thread->registers.orig_rax;
@@ -187,10 +200,14 @@ bool refuse_datagram(Thread *thread, int socket) {
   return refuse_message(thread, socket, message);
 }
 
-/* The call is missing, as on an old kernel. But not every program falls back to `sendmsg`, so its addresses are checked here. */
+/*
+ * The call is missing, as on an old kernel. But not every program falls back to `sendmsg`, so its
+ * addresses are checked here.
+ */
 void handle_sendmmsg(Thread *thread) {
   int copy = borrow(thread->process, argument(thread, 0));
-  long count = is_datagram_on_machine(thread, copy) ? earlier((unsigned)argument(thread, 2), UIO_MAXIOV) : 0;
+  long count =
+      is_datagram_on_machine(thread, copy) ? earlier((unsigned)argument(thread, 2), UIO_MAXIOV) : 0;
   bool is_refused = false;
   struct mmsghdr entry;
   for (long i = 0; i < count && !is_refused; i++)
@@ -200,9 +217,13 @@ void handle_sendmmsg(Thread *thread) {
   if (!is_refused) answer(thread, -ENOSYS);
 }
 
-/* The filter traps only the options that join a multicast group. They would fail, because a machine has no route to one. */
+/*
+ * The filter traps only the options that join a multicast group. They would fail, because a machine
+ * has no route to one.
+ */
 void handle_group_join(Thread *thread) {
-  if (thread->process->job->node->machine && (int)argument(thread, 1) == IPPROTO_IP) refuse_group(thread);
+  if (thread->process->job->node->machine && (int)argument(thread, 1) == IPPROTO_IP)
+    refuse_group(thread);
 }
 
 void handle_bind(Thread *thread) {
@@ -227,7 +248,10 @@ static void begin_handshake(const Thread *thread, int socket, const Node *server
   send_syn(*last);
 }
 
-/* Whether the socket has not begun to connect. After a failed attempt it has an error, which the kernel must report. */
+/*
+ * Whether the socket has not begun to connect. After a failed attempt it has an error, which the
+ * kernel must report.
+ */
 static bool is_unused(int socket) {
   struct pollfd state = {.fd = socket};
   poll_now(&state, 1);
@@ -260,7 +284,8 @@ void handle_connect(Thread *thread) {
   if (!read_address(thread, &address)) return;
   int copy = borrow(thread->process, argument(thread, 0));
   if (copy < 0) return;
-  if (is_datagram_on_machine(thread, copy) && is_for_many(copy, host_of(&address))) refuse_group(thread);
+  if (is_datagram_on_machine(thread, copy) && is_for_many(copy, host_of(&address)))
+    refuse_group(thread);
   else connect_to(thread, copy, address);
   close(copy);
 }

@@ -1,6 +1,7 @@
 /*
- * The disk that holds a node's data folder. It can be slow, stalled, full or failing, and it records the writes that a power
- * failure may lose. Stores into mapped files are not seen: no fault slows them or refuses them.
+ * The disk that holds a node's data folder. It can be slow, stalled, full or failing, and it
+ * records the writes that a power failure may lose. Stores into mapped files are not seen: no fault
+ * slows them or refuses them.
  */
 #include "faults.h"
 #include <sys/mman.h>
@@ -22,14 +23,20 @@ bool is_on_disk(const Disk *disk, int fd) {
   return !strncmp(path, disk->folder, length) && (path[length] == '/' || !path[length]);
 }
 
-/* Returns 0 if the disk accepts a change that needs this many more bytes. Otherwise returns the error, or MUST_WAIT. */
+/*
+ * Returns 0 if the disk accepts a change that needs this many more bytes. Otherwise returns the
+ * error, or MUST_WAIT.
+ */
 int check_disk(const Disk *disk, long growth) {
   if (disk->is_failing) return EIO;
   if (disk->is_stalled) return MUST_WAIT;
   return disk->is_full && growth > disk->room ? ENOSPC : 0;
 }
 
-/* Returns whether the call may go on. Otherwise it has failed, or the thread is held. A negative growth frees space. */
+/*
+ * Returns whether the call may go on. Otherwise it has failed, or the thread is held. A negative
+ * growth frees space.
+ */
 bool admit_call(Thread *thread, Disk *disk, long growth) {
   int error = check_disk(disk, growth);
   if (error == MUST_WAIT) hold_for_fault(thread, NEVER);
@@ -44,7 +51,10 @@ long find_transfer_time(const Disk *disk, long bytes) {
   return disk->rate ? (double)pages * PAGE * SECOND / disk->rate : 0;
 }
 
-/* Holds the thread while a slow disk writes these bytes, after those of earlier syncs. Returns whether they are written. */
+/*
+ * Holds the thread while a slow disk writes these bytes, after those of earlier syncs. Returns
+ * whether they are written.
+ */
 static bool transfer(Thread *thread, Disk *disk, long bytes) {
   if (!disk->rate) return true;
   if (!thread->faults.done_at)
@@ -61,7 +71,10 @@ bool is_sync_call(const Thread *thread) {
          (call == SYS_msync && argument(thread, 2) & MS_SYNC);
 }
 
-/* `fsync` and `fdatasync` sync one file. The other calls sync everything: even `msync`, whose file is not known. */
+/*
+ * `fsync` and `fdatasync` sync one file. The other calls sync everything: even `msync`, whose file
+ * is not known.
+ */
 static void handle_disk_sync(Thread *thread, Disk *disk, Handler *handle) {
   long call = thread->registers.orig_rax;
   bool is_for_all = call != SYS_fsync && call != SYS_fdatasync;
@@ -83,7 +96,7 @@ static void handle_disk_sync(Thread *thread, Disk *disk, Handler *handle) {
 static bool prepare_write(Thread *thread, Disk *disk, int copy, const struct stat *status) {
   long call = thread->registers.orig_rax;
   int flags = fcntl(copy, F_GETFL);
-  long offset = flags & O_APPEND                               ? status->st_size
+  long offset = flags & O_APPEND                              ? status->st_size
                 : call == SYS_pwrite64 || call == SYS_pwritev ? argument(thread, 3)
                                                               : lseek(copy, 0, SEEK_CUR);
   long length = measure_buffers(thread);
@@ -118,7 +131,9 @@ static bool prepare_file_call(Thread *thread, Disk *disk, int copy, const struct
     record_truncate(&disk->log, copy, size);
     return true;
   }
-  /* `fallocate` can move and erase bytes, so earlier changes of the file can no longer be undone. */
+  /*
+   * `fallocate` can move and erase bytes, so earlier changes of the file can no longer be undone.
+   */
   long end = (unsigned long)argument(thread, 2) + argument(thread, 3);
   if (!admit_call(thread, disk, later(end, status->st_size) - status->st_size)) return false;
   sync_file(&disk->log, find_data_file(&disk->log, status), disk->log.last_number);

@@ -1,4 +1,7 @@
-/* Prepares a program between `execve` and its first instruction: it gets the virtual clock and seeded random bytes. */
+/*
+ * Prepares a program between `execve` and its first instruction: it gets the virtual clock and
+ * seeded random bytes.
+ */
 #include "supervisor.h"
 #include <elf.h>
 #include <sys/mman.h>
@@ -35,7 +38,8 @@ static bool map_clock(Thread *thread, Registers start) {
                      MAP_SHARED | MAP_FIXED_NOREPLACE, fd};
   long address = inject_call(thread, start, SYS_mmap, mapping);
   /* All jobs share the code, so none may change it. */
-  inject_call(thread, start, SYS_mprotect, (long[6]){VDSO_ADDRESS, VDSO_SIZE, PROT_READ | PROT_EXEC});
+  inject_call(thread, start, SYS_mprotect,
+              (long[6]){VDSO_ADDRESS, VDSO_SIZE, PROT_READ | PROT_EXEC});
   inject_call(thread, start, SYS_close, (long[6]){fd});
 
   ptrace(PTRACE_POKETEXT, thread->tid, start.rip, first_instruction);
@@ -50,7 +54,10 @@ static long skip_list(const Thread *thread, long address) {
   return address;
 }
 
-/* The stack of a new program holds argc, the arguments, the environment and the auxiliary vector (getauxval(3)). */
+/*
+ * The stack of a new program holds argc, the arguments, the environment and the auxiliary vector
+ * (getauxval(3)).
+ */
 static void edit_auxiliary_vector(Thread *thread, long stack) {
   long address = skip_list(thread, skip_list(thread, stack + sizeof(long)));
   Elf64_auxv_t entry;

@@ -1,4 +1,7 @@
-/* Puts the faults in front of the handlers of calls, and serves their commands. disks.ts and breakpoints.ts are the other side. */
+/*
+ * Puts the faults in front of the handlers of calls, and serves their commands. disks.ts and
+ * breakpoints.ts are the other side.
+ */
 #include "faults.h"
 
 /* No signal ends this wait, as in a call that waits for a disk. */
@@ -31,7 +34,8 @@ void handle_with_faults(Thread *thread, Handler *handle) {
 }
 
 SERVE(add_disk) {
-  if (asprintf(&find_disk(in.node)->folder, SANDBOX "%s", in.folder) < 0) fail("cannot allocate a path");
+  if (asprintf(&find_disk(in.node)->folder, SANDBOX "%s", in.folder) < 0)
+    fail("cannot allocate a path");
 }
 
 SERVE(stall_disk) {
@@ -80,7 +84,8 @@ ANSWER(test_power) {
 }
 
 SERVE(set_breakpoint) {
-  *find_breakpoint(in.node) = (Breakpoint){.action = in.action, .call = in.call, .nth = in.nth, .seed = in.seed};
+  *find_breakpoint(in.node) =
+      (Breakpoint){.action = in.action, .call = in.call, .nth = in.nth, .seed = in.seed};
   wake_held_threads(in.node);
 }
 

@@ -1,4 +1,7 @@
-/* The faults that act on system calls: those of a node's disk, and breakpoints. They are off until schism asks for them. */
+/*
+ * The faults that act on system calls: those of a node's disk, and breakpoints. They are off until
+ * schism asks for them.
+ */
 #pragma once
 #include "supervisor.h"
 #include <limits.h>
@@ -17,9 +20,9 @@ typedef struct DataFile {
 typedef struct {
   enum { WRITE, TRUNCATE, CREATE, RENAME, UNLINK } kind;
   long number, time;
-  DataFile *file;     /* the written or truncated file, or the one that a rename puts in the place of another */
-  DataFile *removed;  /* the file that has lost its name */
-  char *path, *from;  /* the name that has changed, and the old name in a rename */
+  DataFile *file;    /* the written or truncated file, or the one that replaces another */
+  DataFile *removed; /* the file that has lost its name */
+  char *path, *from; /* the name that has changed, and the old name in a rename */
   long offset, length, old_size;
   Bytes old; /* the earlier content at `offset` */
   bool is_durable;

@@ -1,8 +1,9 @@
 /*
  * The times and inode numbers of files, and syncing.
  *
- * A file that is older than the run is an input, and keeps its modification time, on which caches such as Python's depend. A
- * file that the run has changed shows the virtual time of its last write. Inodes are numbered in the order of first sight.
+ * A file that is older than the run is an input, and keeps its modification time, on which caches
+ * such as Python's depend. A file that the run has changed shows the virtual time of its last
+ * write. Inodes are numbered in the order of first sight.
  */
 #include "machines.h"
 #include <search.h>
@@ -49,7 +50,10 @@ void note_file_write(const struct stat *file) {
   find_file(file->st_dev, file->st_ino)->modified = read_wall_clock();
 }
 
-/* Whether a new file gets the inode of a removed one depends on the host. So it gets a new number in either case. */
+/*
+ * Whether a new file gets the inode of a removed one depends on the host. So it gets a new number
+ * in either case.
+ */
 void note_new_file(const struct stat *file, long wall_time) {
   ino_t number = next_inode;
   File *known = find_file(file->st_dev, file->st_ino);
@@ -58,14 +62,19 @@ void note_new_file(const struct stat *file, long wall_time) {
   next_inode = number + 1;
 }
 
-/* The real time at which the supervisor started, on the clock with which the kernel stamps files. */
+/*
+ * The real time at which the supervisor started, on the clock with which the kernel stamps files.
+ */
 static struct timespec real_start;
 
 __attribute__((constructor)) static void note_real_start(void) {
   clock_gettime(CLOCK_REALTIME_COARSE, &real_start);
 }
 
-/* Whether the kernel has set this time during the run. Any other time is old, or the program has set it. */
+/*
+ * Whether the kernel has set this time during the run. Any other time is old, or the program has
+ * set it.
+ */
 static bool is_from_kernel(struct timespec real) {
   if (real.tv_sec == real_start.tv_sec) return real.tv_nsec >= real_start.tv_nsec;
   return real.tv_sec > real_start.tv_sec && real.tv_sec <= time(NULL) + 1;
@@ -110,17 +119,24 @@ void handle_stat(Thread *thread) {
   else edit_stat(thread, argument(thread, call == SYS_newfstatat ? 2 : 1));
 }
 
-/* Extends a file with a hole. The files of nodes are in memory, and three etcd nodes would fill 384 MB of it with zeros. */
+/*
+ * Extends a file with a hole. The files of nodes are in memory, and three etcd nodes would fill 384
+ * MB of it with zeros.
+ */
 void handle_fallocate(Thread *thread) {
   const Target *target = find_target(thread);
   long offset = argument(thread, 2), length = argument(thread, 3);
-  bool is_plain = (int)argument(thread, 1) == 0 && offset >= 0 && length > 0 && length < NEVER - offset;
+  bool is_plain =
+      (int)argument(thread, 1) == 0 && offset >= 0 && length > 0 && length < NEVER - offset;
   if (!target || !is_plain || offset + length <= target->file.st_size) return;
   /* After a failure, the kernel runs the call and reports the error. */
   if (ftruncate(target->copy, offset + length) == 0) answer(thread, 0);
 }
 
-/* Takes as long as on a fast disk, so that other threads run meanwhile. Nothing needs to reach the host's disk. */
+/*
+ * Takes as long as on a fast disk, so that other threads run meanwhile. Nothing needs to reach the
+ * host's disk.
+ */
 void handle_sync(Thread *thread) {
   long duration = MIN_SYNC_TIME + thread->jitter % (MAX_SYNC_TIME - MIN_SYNC_TIME);
   long deadline = deadline_after(thread, duration);

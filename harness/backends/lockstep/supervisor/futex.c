@@ -1,4 +1,7 @@
-/* Futexes, on which mutexes, condition variables and semaphores are built. The supervisor keeps the queues (futex(2)). */
+/*
+ * Futexes, on which mutexes, condition variables and semaphores are built. The supervisor keeps the
+ * queues (futex(2)).
+ */
 #include "supervisor.h"
 #include <limits.h>
 #include <linux/futex.h>
@@ -26,7 +29,10 @@ static void wait_on_futex(Thread *thread, int operation) {
   if (!thread->futex.ticket) thread->futex.ticket = ++tickets;
   WaitResult result = wait_for(thread, WAITS_FOR_FUTEX, find_deadline(thread, operation));
   if (result == TIMED_OUT) answer(thread, -ETIMEDOUT);
-  /* After INTERRUPTED the kernel runs a wait without a timeout. It sees the signal, returns at once, and applies SA_RESTART. */
+  /*
+   * After INTERRUPTED the kernel runs a wait without a timeout. It sees the signal, returns at
+   * once, and applies SA_RESTART.
+   */
   else if (result == INTERRUPTED && argument(thread, 3)) answer(thread, -EINTR);
 }
 
@@ -42,8 +48,9 @@ static void wake_waiter(Thread *thread) {
 }
 
 /*
- * Wakes the waiters on shared futexes in this job whose word has changed. Processes may map a shared word at different
- * addresses, so the address cannot identify it. Programs must expect a wake-up without a cause anyway.
+ * Wakes the waiters on shared futexes in this job whose word has changed. Processes may map a
+ * shared word at different addresses, so the address cannot identify it. Programs must expect a
+ * wake-up without a cause anyway.
  */
 void wake_changed_futexes(const Process *process) {
   FOR_EACH(Thread, thread, threads) {
@@ -65,7 +72,10 @@ static Thread *find_first_waiter(const Process *process, long address, uint32_t 
   return first;
 }
 
-/* Wakes the waiters in other processes that may mean this shared word. Any mapping keeps the offset within the page. */
+/*
+ * Wakes the waiters in other processes that may mean this shared word. Any mapping keeps the offset
+ * within the page.
+ */
 static void wake_other_processes(const Process *process, long address) {
   FOR_EACH(Thread, thread, threads) {
     bool is_near = thread->process != process && thread->process->job == process->job;
@@ -90,7 +100,10 @@ static void wake_waiters(Thread *thread, int limit, uint32_t mask) {
   answer(thread, wake_at(thread, argument(thread, 0), limit, mask));
 }
 
-/* The kernel changes the second word. Its waiters wake even if the condition is false, as if without a cause. */
+/*
+ * The kernel changes the second word. Its waiters wake even if the condition is false, as if
+ * without a cause.
+ */
 static void wake_with_operation(Thread *thread) {
   if (run_call(thread, thread->registers) < 0) return;
   int first = wake_at(thread, argument(thread, 0), argument(thread, 2), FUTEX_BITSET_MATCH_ANY);
@@ -111,6 +124,7 @@ void handle_futex(Thread *thread) {
   case FUTEX_CMP_REQUEUE: return wake_waiters(thread, INT_MAX, FUTEX_BITSET_MATCH_ANY);
   /* glibc probes for priority inheritance with this call. */
   case FUTEX_UNLOCK_PI: return;
-  default: give_up(thread, "uses futex operation %d, which the supervisor does not emulate", operation);
+  default:
+    give_up(thread, "uses futex operation %d, which the supervisor does not emulate", operation);
   }
 }

@@ -1,4 +1,7 @@
-/* Random bytes, and questions about the machine. Jobs see an idle machine with two processors and 8 GB, whatever the host is. */
+/*
+ * Random bytes, and questions about the machine. Jobs see an idle machine with two processors and 8
+ * GB, whatever the host is.
+ */
 #include "supervisor.h"
 #include <sys/resource.h>
 #include <sys/sysinfo.h>

@@ -1,6 +1,7 @@
 /*
- * The network namespace of a machine. It has only a loopback interface, on which TCP delivers each segment before `write`
- * returns. The kernel's timers run in real time, so TCP is configured never to wait for one.
+ * The network namespace of a machine. It has only a loopback interface, on which TCP delivers each
+ * segment before `write` returns. The kernel's timers run in real time, so TCP is configured never
+ * to wait for one.
  */
 #include "machines.h"
 #include <linux/filter.h>
@@ -49,7 +50,10 @@ static Attribute attribute(int type, uint32_t value) {
   return (Attribute){{sizeof(Attribute), type}, value};
 }
 
-/* Does the same as `ip route replace local PREFIX/BITS dev lo src SOURCE quickack 1 initcwnd 10000`. */
+/*
+ * Does the same as `ip route replace local PREFIX/BITS dev lo src SOURCE quickack 1 initcwnd
+ * 10000`.
+ */
 static void add_local_route(uint32_t prefix, int bits, uint32_t source) {
   struct {
     struct nlmsghdr header;
@@ -85,7 +89,10 @@ static void add_address(uint32_t host) {
   close(any);
 }
 
-/* Returns an IPv4 address in the form that a socket of this family needs. The port is at the same place in both forms. */
+/*
+ * Returns an IPv4 address in the form that a socket of this family needs. The port is at the same
+ * place in both forms.
+ */
 struct sockaddr_in6 make_address(int family, uint32_t host, int port) {
   struct sockaddr_in6 address = {.sin6_family = family, .sin6_port = htons(port)};
   if (family == AF_INET) {
@@ -130,7 +137,10 @@ static void switch_network(int network) {
   if (setns(network, CLONE_NEWNET)) fail("cannot switch the network namespace");
 }
 
-/* Sets up the current network namespace. Programs need this, too, because their processes may talk to each other over TCP. */
+/*
+ * Sets up the current network namespace. Programs need this, too, because their processes may talk
+ * to each other over TCP.
+ */
 void start_loopback(void) {
   apply_settings();
   int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);

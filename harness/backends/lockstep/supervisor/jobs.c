@@ -8,7 +8,8 @@
 Job *jobs;
 
 Job *find_job(int id) {
-  FOR_EACH(Job, job, jobs) if (job->id == id) return job;
+  FOR_EACH(Job, job, jobs)
+    if (job->id == id) return job;
   return NULL;
 }
 
@@ -19,7 +20,10 @@ static void set_soft_limit(int resource, rlim_t value) {
   setrlimit(resource, &limit);
 }
 
-/* Undoes what a process inherits from the user's shell, and switches off the randomness of the kernel and the processor. */
+/*
+ * Undoes what a process inherits from the user's shell, and switches off the randomness of the
+ * kernel and the processor.
+ */
 static void reset_process(void) {
   sigset_t none;
   sigemptyset(&none);
@@ -33,7 +37,8 @@ static void reset_process(void) {
   if (prctl(PR_SET_TSC, PR_TSC_SIGSEGV)) fail("cannot trap RDTSC");
 }
 
-static _Noreturn void become_job(Node *node, char *const argv[], char *const env[], const char *folder) {
+static _Noreturn void become_job(Node *node, char *const argv[], char *const env[],
+                                 const char *folder) {
   if (ptrace(PTRACE_TRACEME, 0, 0, 0)) fail("cannot use ptrace");
   raise(SIGSTOP);
   if (chroot(enter_machine(node)) || chdir(folder)) fail("cannot enter %s", folder);
@@ -89,7 +94,8 @@ void start_job(int id, Node *node, char *const argv[], char *const env[], const 
 
 void signal_job(Job *job, int signal) {
   /* A process may have asked the kernel to kill it when its parent dies. */
-  FOR_EACH(Process, process, processes) process->is_killed |= process->job == job && signal == SIGKILL;
+  FOR_EACH(Process, process, processes)
+    process->is_killed |= process->job == job && signal == SIGKILL;
   FOR_EACH(Process, process, processes)
     if (process->job == job && !process->has_ended) send_signal(process, signal);
 }
@@ -111,8 +117,9 @@ void feed_jobs(void) {
 }
 
 /*
- * If the host refuses a namespace or a filter, `become_job` fails, and that must not look like a crash of the program. Only its
- * message can be in the pipe, because the supervisor takes over all writes once the filter is installed.
+ * If the host refuses a namespace or a filter, `become_job` fails, and that must not look like a
+ * crash of the program. Only its message can be in the pipe, because the supervisor takes over all
+ * writes once the filter is installed.
  */
 static void report_failed_start(Job *job) {
   char text[256] = "could not be started: ";
@@ -148,7 +155,10 @@ bool report_ended_jobs(void) {
   return found;
 }
 
-/* Kills a job that the supervisor cannot run, and tells schism why. The reason follows the name of the node in a sentence. */
+/*
+ * Kills a job that the supervisor cannot run, and tells schism why. The reason follows the name of
+ * the node in a sentence.
+ */
 void give_up(Thread *thread, const char *format, ...) {
   char reason[256];
   va_list arguments;
@@ -159,7 +169,10 @@ void give_up(Thread *thread, const char *format, ...) {
   signal_job(thread->process->job, SIGKILL);
 }
 
-/* Like `give_up`, for places where waiting for the job's end could swallow the stop of the running thread. */
+/*
+ * Like `give_up`, for places where waiting for the job's end could swallow the stop of the running
+ * thread.
+ */
 void give_up_after_turn(Job *job, const char *reason) {
   SEND(stuck, .job = job, .reason = reason);
   job->status = W_EXITCODE(0, SIGKILL);

@@ -1,6 +1,7 @@
 /*
- * Listings of folders. Their order depends on the host's file system, so the supervisor sorts each batch by name. A batch holds
- * about a thousand names. `seekdir` to a place inside a batch goes by the kernel's order.
+ * Listings of folders. Their order depends on the host's file system, so the supervisor sorts each
+ * batch by name. A batch holds about a thousand names. `seekdir` to a place inside a batch goes by
+ * the kernel's order.
  */
 #include "supervisor.h"
 #include <dirent.h>

@@ -1,6 +1,7 @@
 /*
- * Machines: each is like a container, with the files of an image, a host name and a network namespace. Changes to the image's
- * files go into the sandbox's memory, and survive restarts of the node.
+ * Machines: each is like a container, with the files of an image, a host name and a network
+ * namespace. Changes to the image's files go into the sandbox's memory, and survive restarts of the
+ * node.
  */
 #include "machines.h"
 #include <limits.h>
@@ -10,7 +11,10 @@
 
 #define MACHINES SANDBOX "/schism/machines"
 
-/* Makes absolute paths, and the image's symbolic links, refer to the machine. Relative paths still start at the host's root. */
+/*
+ * Makes absolute paths, and the image's symbolic links, refer to the machine. Relative paths still
+ * start at the host's root.
+ */
 static void look_into(const Machine *machine) {
   if (chdir("/") || chroot(machine->root)) fail("cannot enter %s", machine->root);
 }
@@ -46,8 +50,8 @@ void write_into_machine(const Node *node, const char *path, mode_t mode, Bytes c
 }
 
 /*
- * An overlay needs extended attributes to remove a folder of the image. Only the host's root may set the usual ones. The other
- * kind needs Linux 6.6 on a tmpfs, so it is the second choice.
+ * An overlay needs extended attributes to remove a folder of the image. Only the host's root may
+ * set the usual ones. The other kind needs Linux 6.6 on a tmpfs, so it is the second choice.
  */
 static const char *choose_attributes(const char *folder) {
   return setxattr(folder, "trusted.schism", "", 0, 0) ? ",userxattr" : "";
@@ -58,7 +62,10 @@ static void mount_root(Node *node, const char *image) {
   snprintf(folder, sizeof folder, MACHINES "/%d/", (int)(node - nodes));
   snprintf(node->machine->root, sizeof node->machine->root, "%sroot", folder);
   create_parents(folder);
-  /* The image is named by a descriptor, because its path may contain the separators of mount options. */
+  /*
+   * The image is named by a descriptor, because its path may contain the separators of mount
+   * options.
+   */
   int lower = open(image, O_PATH | O_CLOEXEC);
   snprintf(options, sizeof options, "lowerdir=/proc/self/fd/%d,upperdir=up,workdir=work%s", lower,
            choose_attributes(folder));
@@ -72,7 +79,10 @@ static void mount_root(Node *node, const char *image) {
   mount_into_machine(node, SANDBOX "/sys", "/sys");
 }
 
-/* Drops the machine's System V objects and message queues. The supervisor uses none, so it can stay in the new namespace. */
+/*
+ * Drops the machine's System V objects and message queues. The supervisor uses none, so it can stay
+ * in the new namespace.
+ */
 void renew_ipc(const Node *node) {
   Machine *machine = node->machine;
   if (machine->ipc >= 0) close(machine->ipc);

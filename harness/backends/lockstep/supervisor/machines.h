@@ -1,9 +1,14 @@
-/* What real servers need beyond programs: a machine for each node, and a network between the machines. */
+/*
+ * What real servers need beyond programs: a machine for each node, and a network between the
+ * machines.
+ */
 #pragma once
 #include "supervisor.h"
 #include <netinet/in.h>
 
-/* Node n has the address 10.0.0.(n + 1). On each machine, the whole subnet leads to the supervisor. */
+/*
+ * Node n has the address 10.0.0.(n + 1). On each machine, the whole subnet leads to the supervisor.
+ */
 #define SUBNET 0x0a000000
 #define SUBNET_BITS 24
 

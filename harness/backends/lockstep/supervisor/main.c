@@ -1,4 +1,7 @@
-/* Usage: supervisor SEED SPIN_LIMIT_MS [TRACE_FILE]. See supervisor.h for the idea, and protocol.def for the protocol. */
+/*
+ * Usage: supervisor SEED SPIN_LIMIT_MS [TRACE_FILE]. See supervisor.h for the idea, and
+ * protocol.def for the protocol.
+ */
 #include "supervisor.h"
 #include <sched.h>
 #include <stddef.h>
@@ -8,11 +11,15 @@
 
 #define MAX_SEATS 64 /* on each processor */
 
-/* A supervisor takes a seat on a processor by binding an abstract socket, which the kernel frees however the process ends. */
+/*
+ * A supervisor takes a seat on a processor by binding an abstract socket, which the kernel frees
+ * however the process ends.
+ */
 static bool take_seat(int seat_socket, int processor, int seat) {
   struct sockaddr_un name = {.sun_family = AF_UNIX};
   int length = sprintf(name.sun_path + 1, "schism-lockstep-%d-%d", processor, seat);
-  return !bind(seat_socket, (struct sockaddr *)&name, offsetof(struct sockaddr_un, sun_path) + 1 + length);
+  return !bind(seat_socket, (struct sockaddr *)&name,
+               offsetof(struct sockaddr_un, sun_path) + 1 + length);
 }
 
 /* Returns the allowed processor with the fewest supervisors, and prefers the current one. */
@@ -23,13 +30,17 @@ static int choose_processor(void) {
   for (int seat = 0; seat < MAX_SEATS; seat++) {
     for (int i = 0; i < CPU_SETSIZE; i++) {
       int processor = (current + i) % CPU_SETSIZE;
-      if (CPU_ISSET(processor, &allowed) && take_seat(seat_socket, processor, seat)) return processor;
+      if (CPU_ISSET(processor, &allowed) && take_seat(seat_socket, processor, seat))
+        return processor;
     }
   }
   return current;
 }
 
-/* Only one thread runs at a time, and handing over is several times faster if all share a processor. */
+/*
+ * Only one thread runs at a time, and handing over is several times faster if all share a
+ * processor.
+ */
 static void stay_on_one_processor(void) {
   cpu_set_t one;
   int processor = choose_processor();
@@ -46,9 +57,13 @@ static void raise_file_limit(void) {
   setrlimit(RLIMIT_NOFILE, &files);
 }
 
-/* The kernel would kill the jobs anyway, but their processor time counts for `time` only if a parent has waited for them. */
+/*
+ * The kernel would kill the jobs anyway, but their processor time counts for `time` only if a
+ * parent has waited for them.
+ */
 static void end_all_jobs(void) {
-  kill(-1, SIGKILL); /* The supervisor is process 1 of its namespace, so this reaches only its jobs. */
+  /* The supervisor is process 1 of its namespace, so this reaches only its jobs. */
+  kill(-1, SIGKILL);
   while (waitpid(-1, NULL, __WALL) > 0 || errno == EINTR) continue;
 }
 

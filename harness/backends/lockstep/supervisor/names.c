@@ -1,6 +1,7 @@
 /*
- * The calls that create, truncate, rename and remove the files of a data folder by name. The log can undo them for regular
- * files with a single name. Any other change, such as the rename of a folder, makes the earlier changes durable.
+ * The calls that create, truncate, rename and remove the files of a data folder by name. The log
+ * can undo them for regular files with a single name. Any other change, such as the rename of a
+ * folder, makes the earlier changes durable.
  */
 #include "faults.h"
 #include <linux/openat2.h>
@@ -39,7 +40,10 @@ static bool peek_path(const Thread *thread, long address, char path[PATH_MAX]) {
   return false;
 }
 
-/* Opens a folder as the thread would: symbolic links and `..` stay within its root. `base` is the descriptor of an `…at` call. */
+/*
+ * Opens a folder as the thread would: symbolic links and `..` stay within its root. `base` is the
+ * descriptor of an `…at` call.
+ */
 static int open_folder(const Thread *thread, int base, const char *path) {
   char root_path[PATH_MAX], base_path[PATH_MAX], full[2 * PATH_MAX + 1];
   int root = open_thread_folder(thread, "root");
@@ -61,8 +65,8 @@ static int open_folder(const Thread *thread, int base, const char *path) {
 }
 
 /*
- * Opens the folder of the name in an argument, and sets `last` to a slash and the last part of the name. If `is_at`, the argument
- * before it is the descriptor of a folder. Returns -1 on failure.
+ * Opens the folder of the name in an argument, and sets `last` to a slash and the last part of the
+ * name. If `is_at`, the argument before it is the descriptor of a folder. Returns -1 on failure.
  */
 int open_parent(const Thread *thread, int index, bool is_at, char last[NAME_MAX + 2]) {
   char given[PATH_MAX];
@@ -96,12 +100,16 @@ static void write_back(Disk *disk) { sync_all(&disk->log, disk->log.last_number)
 
 static bool succeeds(Thread *thread) { return run_call(thread, thread->registers) >= 0; }
 
-/* `size` is the size to which the call truncates the file, or -1. Returns whether the call is handled. */
+/*
+ * `size` is the size to which the call truncates the file, or -1. Returns whether the call is
+ * handled.
+ */
 static bool open_name(Thread *thread, Disk *disk, Name name, long size) {
   bool is_handled = false;
   if (!name.is_on_disk || (name.fd >= 0 && size < 0)) is_handled = false;
   else if (!name.is_plain) write_back(disk);
-  else if (!admit_call(thread, disk, name.fd < 0 ? 0 : earlier(0, size - name.size))) is_handled = true;
+  else if (!admit_call(thread, disk, name.fd < 0 ? 0 : earlier(0, size - name.size)))
+    is_handled = true;
   else if (name.fd >= 0) record_truncate(&disk->log, name.fd, size);
   else {
     if (succeeds(thread)) record_create(&disk->log, name.path);
@@ -127,9 +135,10 @@ static bool unlink_name(Thread *thread, Disk *disk, Name name) {
 }
 
 static bool rename_name(Thread *thread, Disk *disk, bool is_at, unsigned flags) {
-  Name from = find_name(thread, disk, is_at, is_at), to = find_name(thread, disk, is_at ? 3 : 1, is_at);
-  bool can_undo = from.is_plain && to.is_plain && !(flags & ~RENAME_NOREPLACE) &&
-                  strcmp(from.path, to.path);
+  Name from = find_name(thread, disk, is_at, is_at),
+       to = find_name(thread, disk, is_at ? 3 : 1, is_at);
+  bool can_undo =
+      from.is_plain && to.is_plain && !(flags & ~RENAME_NOREPLACE) && strcmp(from.path, to.path);
   bool uses_disk = from.is_on_disk || to.is_on_disk;
   if (uses_disk && admit_call(thread, disk, -to.size) && succeeds(thread)) {
     if (can_undo) record_rename(&disk->log, from.path, to.path, from.fd, to.fd);

@@ -1,19 +1,25 @@
 /*
- * Open connections between machines. The supervisor reads what a program has sent, keeps it as a packet for the latency of the
- * link, and writes it to the other side. A close or a reset travels behind the data. On a cut link, the oldest packet is sent
- * again after doubling timeouts, as TCP does, so a connection recovers some time after the partition has healed.
+ * Open connections between machines. The supervisor reads what a program has sent, keeps it as a
+ * packet for the latency of the link, and writes it to the other side. A close or a reset travels
+ * behind the data. On a cut link, the oldest packet is sent again after doubling timeouts, as TCP
+ * does, so a connection recovers some time after the partition has healed.
  */
 #include "machines.h"
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 
 #define MAX_PACKET 65536
-/* With this many bytes under way, the supervisor stops reading, and the sender's buffer fills up. */
+/*
+ * With this many bytes under way, the supervisor stops reading, and the sender's buffer fills up.
+ */
 #define WINDOW (4 << 20)
 /* Those of Linux. */
 #define MIN_RETRY_TIMEOUT (200 * MILLISECOND)
 #define MAX_RETRY_TIMEOUT (120 * SECOND)
-/* A released link stalls before one in this many packets, for up to this many latencies, during this time. */
+/*
+ * A released link stalls before one in this many packets, for up to this many latencies, during
+ * this time.
+ */
 #define PACKETS_PER_BURST 5
 #define LATENCIES_PER_STALL 4
 #define MAX_RELEASE_TIME SECOND
@@ -169,7 +175,10 @@ static void note_news(void) {
   }
 }
 
-/* Takes what programs have sent, and delivers what is due. Returns the time at which there is more to do. */
+/*
+ * Takes what programs have sent, and delivers what is due. Returns the time at which there is more
+ * to do.
+ */
 long move_packets(void) {
   long next = complete_handshakes();
   if (connections) note_news();
@@ -205,7 +214,10 @@ void release_link(const Link *link) {
     }
 }
 
-/* Returns one line "CLIENT_PORT SERVER_PORT" for each open connection, valid until the next call. A reset reaches both sides at once. */
+/*
+ * Returns one line "CLIENT_PORT SERVER_PORT" for each open connection, valid until the next call. A
+ * reset reaches both sides at once.
+ */
 const char *list_connections(const Node *client, const Node *server, bool resets) {
   static Bytes text;
   text.size = 0;

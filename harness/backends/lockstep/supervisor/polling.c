@@ -1,4 +1,7 @@
-/* epoll, poll and select. The supervisor waits on copies of the descriptors. The kernel then runs the call with timeout 0. */
+/*
+ * epoll, poll and select. The supervisor waits on copies of the descriptors. The kernel then runs
+ * the call with timeout 0.
+ */
 #include "supervisor.h"
 #include <sys/select.h>
 
@@ -7,14 +10,15 @@
 /* Where a call has its timeout. */
 typedef struct {
   int index;          /* of the argument */
-  long fraction_unit; /* of the structure that it points to, or 0 if it is a number of milliseconds */
+  long fraction_unit; /* of the structure that it points to, or 0 for a number of ms */
 } Timeout;
 
 static long find_deadline(const Thread *thread, Timeout timeout) {
   long value = argument(thread, timeout.index);
   if (!timeout.fraction_unit)
     return (int)value < 0 ? NEVER : deadline_after(thread, (int)value * MILLISECOND);
-  return value ? deadline_after(thread, read_duration(thread, value, timeout.fraction_unit)) : NEVER;
+  return value ? deadline_after(thread, read_duration(thread, value, timeout.fraction_unit))
+               : NEVER;
 }
 
 static long run_without_waiting(Thread *thread, Timeout timeout) {
@@ -26,8 +30,8 @@ static long run_without_waiting(Thread *thread, Timeout timeout) {
 }
 
 /*
- * Only a process itself can poll its signalfd, so it has to try. Returns whether that has completed the call. `select` clears
- * its sets when nothing is ready, so they are put back.
+ * Only a process itself can poll its signalfd, so it has to try. Returns whether that has completed
+ * the call. `select` clears its sets when nothing is ready, so they are put back.
  */
 static bool try_for_signalfd(Thread *thread, Timeout timeout, bool has_sets) {
   fd_set sets[3];
@@ -40,9 +44,13 @@ static bool try_for_signalfd(Thread *thread, Timeout timeout, bool has_sets) {
 
 /* Holds the thread until a watched descriptor is ready, or completes its call. */
 static void wait_for_watched(Thread *thread, Timeout timeout, bool has_sets) {
-  /* A trial would run the signal's handler and then repeat the call, which must fail with EINTR instead. */
+  /*
+   * A trial would run the signal's handler and then repeat the call, which must fail with EINTR
+   * instead.
+   */
   bool is_interrupted = has_signal(thread);
-  if (!is_interrupted && may_have_signalfd_input(thread) && try_for_signalfd(thread, timeout, has_sets))
+  if (!is_interrupted && may_have_signalfd_input(thread) &&
+      try_for_signalfd(thread, timeout, has_sets))
     return wake(thread);
   long deadline = find_deadline(thread, timeout);
   bool is_ready = is_interrupted || poll_now(thread->watched, thread->watched_count) > 0;
@@ -50,11 +58,15 @@ static void wait_for_watched(Thread *thread, Timeout timeout, bool has_sets) {
   if (result == HELD) return;
   wake(thread);
 
-  /* With a number as the timeout, the kernel can run the call unchanged if it returns at once. That saves a stop. */
+  /*
+   * With a number as the timeout, the kernel can run the call unchanged if it returns at once. That
+   * saves a stop.
+   */
   if (!timeout.fraction_unit && (is_ready || (int)argument(thread, timeout.index) == 0)) return;
   run_without_waiting(thread, timeout);
   if (timeout.fraction_unit)
-    write_duration(thread, argument(thread, timeout.index), deadline - now(), timeout.fraction_unit);
+    write_duration(thread, argument(thread, timeout.index), deadline - now(),
+                   timeout.fraction_unit);
 }
 
 /* Returns false if the descriptor is not open. The kernel then reports that at once. */
@@ -76,7 +88,8 @@ void handle_poll(Thread *thread) {
   if (count > MAX_POLLED || !peek(thread, argument(thread, 0), requests, count * sizeof *requests))
     return;
   for (size_t i = 0; i < count; i++)
-    if (requests[i].fd >= 0 && !watch_descriptor(thread, requests[i].fd, requests[i].events)) return;
+    if (requests[i].fd >= 0 && !watch_descriptor(thread, requests[i].fd, requests[i].events))
+      return;
   wait_for_watched(thread, (Timeout){2, thread->registers.orig_rax == SYS_ppoll ? 1 : 0}, false);
 }
 

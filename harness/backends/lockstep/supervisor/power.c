@@ -1,6 +1,7 @@
 /*
- * Power failures. Half of them lose every unsynced change. The others keep a random prefix of the journal and of each file's
- * writes, and may tear the first lost write of a file at a sector boundary. A synced change is not in the log, so it survives.
+ * Power failures. Half of them lose every unsynced change. The others keep a random prefix of the
+ * journal and of each file's writes, and may tear the first lost write of a file at a sector
+ * boundary. A synced change is not in the log, so it survives.
  */
 #include "faults.h"
 #include <linux/openat2.h>
@@ -80,7 +81,10 @@ static void restore_file(const DataFile *file, const char *path) {
 static void undo_name(const Change *change) {
   if (change->kind == RENAME && rename(change->path, change->from))
     fail("cannot undo the rename of %s", change->from);
-  /* After an unlink, something that the log does not know may have taken the name, such as a socket. */
+  /*
+   * After an unlink, something that the log does not know may have taken the name, such as a
+   * socket.
+   */
   if (change->kind != RENAME) unlink(change->path);
   if (change->removed) restore_file(change->removed, change->path);
 }
@@ -110,12 +114,18 @@ Loss cut_power(Unsynced *log, uint64_t seed) {
   return undo_all(log);
 }
 
-/* Writes two bytes to a file without a name, syncs only the first, and looks which of them survive a power failure. */
+/*
+ * Writes two bytes to a file without a name, syncs only the first, and looks which of them survive
+ * a power failure.
+ */
 void test_power_failure(const char *folder, bool *has_lost_unsynced, bool *has_kept_synced) {
   Unsynced log = {0};
   char path[PATH_MAX];
   snprintf(path, sizeof path, "%s/.schism-power-test", folder);
-  /* Behind a link, `is_on_disk` would recognize no file, so the test must fail. The link might also lead to the host. */
+  /*
+   * Behind a link, `is_on_disk` would recognize no file, so the test must fail. The link might also
+   * lead to the host.
+   */
   struct open_how how = {O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600, RESOLVE_NO_SYMLINKS};
   int fd = syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how);
   if (fd < 0) return;

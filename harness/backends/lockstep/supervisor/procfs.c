@@ -1,4 +1,7 @@
-/* The files of /proc that show the host's load, mounts or random numbers. The supervisor answers reads of them with fixed texts. */
+/*
+ * The files of /proc that show the host's load, mounts or random numbers. The supervisor answers
+ * reads of them with fixed texts.
+ */
 #include "supervisor.h"
 #include <fnmatch.h>
 #include <limits.h>
@@ -15,7 +18,8 @@ typedef void Printer(FILE *out, const char *real, Thread *reader);
                    __attribute__((unused)) Thread *reader)
 
 PRINTER(print_meminfo) {
-  fprintf(out, "MemTotal: %ld kB\nMemFree: %ld kB\nMemAvailable: %ld kB\n", MEMORY_KB, FREE_KB, FREE_KB);
+  fprintf(out, "MemTotal: %ld kB\nMemFree: %ld kB\nMemAvailable: %ld kB\n", MEMORY_KB, FREE_KB,
+          FREE_KB);
   fputs("Buffers: 0 kB\nCached: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n", out);
 }
 
@@ -39,7 +43,10 @@ PRINTER(print_uuid) {
           b >> 48 & 0xfff, b & 0xffffffffffff);
 }
 
-/* Keeps the IDs, the name and the stack's address, and replaces the state and all counters (proc_pid_stat(5)). */
+/*
+ * Keeps the IDs, the name and the stack's address, and replaces the state and all counters
+ * (proc_pid_stat(5)).
+ */
 PRINTER(print_process_stat) {
   const char *name_end = strrchr(real, ')');
   if (!name_end) return;

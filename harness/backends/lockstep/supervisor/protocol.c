@@ -53,8 +53,16 @@ void flush_events(void) {
 
 #define FIELD(Type, codec, name) write_##codec(out.name);
 #define COMMAND(name, arguments)
-#define QUESTION(name, arguments, results) static void send_##name##_answer(struct name##_answer out) { begin_message(#name); results end_message(); }
-#define EVENT(name, fields) void send_##name##_event(struct name##_event out) { begin_message(#name); fields end_message(); }
+#define QUESTION(name, arguments, results)                                                         \
+  static void send_##name##_answer(struct name##_answer out) {                                     \
+    begin_message(#name);                                                                          \
+    results end_message();                                                                         \
+  }
+#define EVENT(name, fields)                                                                        \
+  void send_##name##_event(struct name##_event out) {                                              \
+    begin_message(#name);                                                                          \
+    fields end_message();                                                                          \
+  }
 #include "protocol.def"
 #undef FIELD
 #undef COMMAND
@@ -78,7 +86,8 @@ static long read_integer(Reader *reader) {
   char *start = reader->rest;
   errno = 0;
   long value = strtol(start, &reader->rest, 10);
-  bool is_valid = !errno && reader->rest != start && (*reader->rest == ' ' || *reader->rest == '\n');
+  bool is_valid =
+      !errno && reader->rest != start && (*reader->rest == ' ' || *reader->rest == '\n');
   if (!is_valid) fail("malformed command: %s", reader->name);
   return value;
 }
@@ -113,8 +122,18 @@ static char **read_strings(Reader *reader) {
 }
 
 #define FIELD(Type, codec, name) in.name = read_##codec(reader);
-#define COMMAND(name, arguments) static void execute_##name(__attribute__((unused)) Reader *reader) { struct name##_arguments in; arguments serve_##name(in); }
-#define QUESTION(name, arguments, results) static void execute_##name(Reader *reader) { struct name##_arguments in; struct name##_answer out = {0}; arguments answer_##name(in, &out); send_##name##_answer(out); }
+#define COMMAND(name, arguments)                                                                   \
+  static void execute_##name(__attribute__((unused)) Reader *reader) {                             \
+    struct name##_arguments in;                                                                    \
+    arguments serve_##name(in);                                                                    \
+  }
+#define QUESTION(name, arguments, results)                                                         \
+  static void execute_##name(Reader *reader) {                                                     \
+    struct name##_arguments in;                                                                    \
+    struct name##_answer out = {0};                                                                \
+    arguments answer_##name(in, &out);                                                             \
+    send_##name##_answer(out);                                                                     \
+  }
 #define EVENT(name, fields)
 #include "protocol.def"
 #undef COMMAND

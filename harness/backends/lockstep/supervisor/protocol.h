@@ -8,21 +8,36 @@
 #define INTEGER(name) FIELD(long, integer, name)
 #define FLAG(name) FIELD(bool, integer, name)
 #define NODE(name) FIELD(Node *, node, name)
-#define JOB(name) FIELD(Job *, job, name) /* NULL if it has ended while the command was under way */
+#define JOB(name) FIELD(Job *, job, name) /* NULL if it has ended meanwhile */
 #define TEXT(name) FIELD(const char *, string, name)
 #define TEXTS(name) FIELD(char **, strings, name) /* ends with NULL */
 #define BYTES(name) FIELD(Bytes, bytes, name)
 
-/* These begin the handler of a command and of a question. `in` is valid until the handler returns. */
+/* These begin the handler of a command or a question. `in` is valid until it returns. */
 #define SERVE(name) void serve_##name(__attribute__((unused)) struct name##_arguments in)
 #define ANSWER(name) void answer_##name(struct name##_arguments in, struct name##_answer *out)
 /* For example: SEND(exit, .job = job, .code = 0) */
 #define SEND(name, ...) send_##name##_event((struct name##_event){__VA_ARGS__})
 
 #define FIELD(Type, codec, name) Type name;
-#define COMMAND(name, arguments) struct name##_arguments { arguments }; SERVE(name);
-#define QUESTION(name, arguments, results) struct name##_arguments { arguments }; struct name##_answer { results }; ANSWER(name);
-#define EVENT(name, fields) struct name##_event { fields }; void send_##name##_event(struct name##_event out);
+#define COMMAND(name, arguments)                                                                   \
+  struct name##_arguments {                                                                        \
+    arguments                                                                                      \
+  };                                                                                               \
+  SERVE(name);
+#define QUESTION(name, arguments, results)                                                         \
+  struct name##_arguments {                                                                        \
+    arguments                                                                                      \
+  };                                                                                               \
+  struct name##_answer {                                                                           \
+    results                                                                                        \
+  };                                                                                               \
+  ANSWER(name);
+#define EVENT(name, fields)                                                                        \
+  struct name##_event {                                                                            \
+    fields                                                                                         \
+  };                                                                                               \
+  void send_##name##_event(struct name##_event out);
 #include "protocol.def"
 #undef FIELD
 #undef COMMAND

@@ -1,4 +1,7 @@
-/* The instructions RDTSC and RDTSCP raise SIGSEGV in a job, and the supervisor emulates them with a counter of 1 GHz. */
+/*
+ * The instructions RDTSC and RDTSCP raise SIGSEGV in a job, and the supervisor emulates them with a
+ * counter of 1 GHz.
+ */
 #include "supervisor.h"
 
 #define SEGV_BIT (1UL << (SIGSEGV - 1))
@@ -26,8 +29,8 @@ static long find_syscall_instruction(void) {
 }
 
 /*
- * If a thread has blocked SIGSEGV, the kernel unblocks it and removes the handler of the whole process. Go and Java need that
- * handler, so the thread must install it again.
+ * If a thread has blocked SIGSEGV, the kernel unblocks it and removes the handler of the whole
+ * process. Go and Java need that handler, so the thread must install it again.
  */
 static void restore_handler(Thread *thread) {
   uint64_t mask = 0, all = ~0UL;
@@ -52,7 +55,10 @@ static void restore_handler(Thread *thread) {
   ptrace(PTRACE_SETSIGMASK, thread->tid, sizeof mask, &mask);
 }
 
-/* Call this when a thread gets SIGSEGV. Returns whether it stands at one of the instructions, and emulates it. */
+/*
+ * Call this when a thread gets SIGSEGV. Returns whether it stands at one of the instructions, and
+ * emulates it.
+ */
 bool emulate_rdtsc(Thread *thread) {
   static const uint8_t rdtsc[] = {0x0f, 0x31}, rdtscp[] = {0x0f, 0x01, 0xf9};
   Registers *registers = &thread->registers;

@@ -1,4 +1,7 @@
-/* Hands the jobs over to a debugger, for `schism replay --stop-at`. A thread can have only one tracer. */
+/*
+ * Hands the jobs over to a debugger, for `schism replay --stop-at`. A thread can have only one
+ * tracer.
+ */
 #include "supervisor.h"
 
 /* Leaves every thread stopped and untraced, and lists the processes. No job can run again. */

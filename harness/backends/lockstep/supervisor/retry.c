@@ -1,6 +1,7 @@
 /*
- * Calls that cannot be polled: waiting for a child, a file lock or a System V semaphore. The kernel runs the form of the call
- * that does not wait. If that fails, the thread is held, and tries again later.
+ * Calls that cannot be polled: waiting for a child, a file lock or a System V semaphore. The kernel
+ * runs the form of the call that does not wait. If that fails, the thread is held, and tries again
+ * later.
  */
 #include "supervisor.h"
 #include <sys/file.h>
@@ -27,7 +28,8 @@ static bool has_stopped_child(const Process *parent) {
 }
 
 void handle_child_wait(Thread *thread) {
-  if (waits_for_stop(thread) && has_stopped_child(thread->process)) return give_up(thread, NO_JOB_CONTROL);
+  if (waits_for_stop(thread) && has_stopped_child(thread->process))
+    return give_up(thread, NO_JOB_CONTROL);
   bool is_waitid = thread->registers.orig_rax == SYS_waitid;
   int options = is_waitid ? 3 : 2;
   Registers registers = thread->registers;

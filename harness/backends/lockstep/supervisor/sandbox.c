@@ -1,6 +1,7 @@
 /*
- * The namespaces and the root folder of a run. They give jobs the same process IDs and paths on every host, and keep them away
- * from the host's processes and network. Everything is in memory, and disappears with the supervisor.
+ * The namespaces and the root folder of a run. They give jobs the same process IDs and paths on
+ * every host, and keep them away from the host's processes and network. Everything is in memory,
+ * and disappears with the supervisor.
  */
 #include "machines.h"
 #include <libgen.h>
@@ -31,10 +32,16 @@ void become_root(void) {
   write_text("/proc/self/gid_map", groups);
 }
 
-/* Returns in a child that is process 1 of the new namespaces. The parent waits, and exits with the child's status. */
+/*
+ * Returns in a child that is process 1 of the new namespaces. The parent waits, and exits with the
+ * child's status.
+ */
 void enter_namespaces(void) {
   int kinds = CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS;
-  /* Root does without a user namespace if it can, because it would lose its access to the files of other users. */
+  /*
+   * Root does without a user namespace if it can, because it would lose its access to the files of
+   * other users.
+   */
   if (geteuid() != 0 || unshare(kinds)) {
     become_root();
     if (unshare(kinds)) fail("cannot create namespaces");
@@ -49,8 +56,12 @@ void enter_namespaces(void) {
     _exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
   }
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  /* Unmounts of the host must reach this namespace. Private copies would keep the disks of containers in use. */
-  if (mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL)) fail("cannot detach the mounts from the host");
+  /*
+   * Unmounts of the host must reach this namespace. Private copies would keep the disks of
+   * containers in use.
+   */
+  if (mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL))
+    fail("cannot detach the mounts from the host");
   if (mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL))
     fail("cannot mount /proc");
 }
@@ -75,7 +86,10 @@ void bind_into_sandbox(const char *source, const char *target) {
   if (mount(source, path, NULL, MS_BIND | MS_REC, NULL)) fail("cannot mount %s", source);
 }
 
-/* If schism runs as root, a job owns the host's devices and kernel settings, even from a user namespace. */
+/*
+ * If schism runs as root, a job owns the host's devices and kernel settings, even from a user
+ * namespace.
+ */
 static void bind_read_only(const char *source, const char *target) {
   char path[PATH_MAX];
   struct statvfs system;
@@ -88,7 +102,10 @@ static void bind_read_only(const char *source, const char *target) {
     fail("cannot make %s read-only", source);
 }
 
-/* The same parts are read-only in a container. The start scripts of some images try to change kernel settings. */
+/*
+ * The same parts are read-only in a container. The start scripts of some images try to change
+ * kernel settings.
+ */
 static void create_proc(void) {
   const char *parts[] = {"/proc/sys", "/proc/sysrq-trigger", "/proc/irq", "/proc/bus", "/proc/fs"};
   bind_into_sandbox("/proc", "/proc");

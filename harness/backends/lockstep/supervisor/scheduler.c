@@ -14,14 +14,19 @@ void watch(Thread *thread, int copy, short events) {
   thread->watched[thread->watched_count++] = (struct pollfd){.fd = copy, .events = events};
 }
 
-/* Lets a held thread run again. That is always safe: its handler checks the condition again, and may hold it again. */
+/*
+ * Lets a held thread run again. That is always safe: its handler checks the condition again, and
+ * may hold it again.
+ */
 void wake(Thread *thread) {
   while (thread->watched_count > 0) close(thread->watched[--thread->watched_count].fd);
   if (thread->state != DEAD && thread->state != EXITED) thread->state = RUNNABLE;
   thread->deadline = NEVER;
 }
 
-/* Holds a thread whose call cannot complete, unless the deadline has passed or a signal is pending. */
+/*
+ * Holds a thread whose call cannot complete, unless the deadline has passed or a signal is pending.
+ */
 WaitResult wait_for(Thread *thread, ThreadState what, long deadline) {
   bool is_late = deadline <= now();
   if (is_late || has_signal(thread)) {
@@ -92,13 +97,14 @@ static Thread *draw_thread(void) {
 }
 
 static bool can_any_thread_run(void) {
-  FOR_EACH(Thread, thread, threads) if (thread->state == RUNNABLE && !is_frozen(thread)) return true;
+  FOR_EACH(Thread, thread, threads)
+    if (thread->state == RUNNABLE && !is_frozen(thread)) return true;
   return false;
 }
 
 /*
- * Runs threads until the clock reaches `limit`, or schism has something to react to. The last turn may end a little after the
- * limit. Returns the time at which the next thread can run.
+ * Runs threads until the clock reaches `limit`, or schism has something to react to. The last turn
+ * may end a little after the limit. Returns the time at which the next thread can run.
  */
 long run_until(long limit) {
   for (must_pause = false;;) {

@@ -1,6 +1,7 @@
 /*
- * Signals. The kernel queues and delivers them: a stopped thread takes a pending signal as soon as it continues. The supervisor
- * only has to wake the threads that it holds, and to keep stopped processes out of the schedule.
+ * Signals. The kernel queues and delivers them: a stopped thread takes a pending signal as soon as
+ * it continues. The supervisor only has to wake the threads that it holds, and to keep stopped
+ * processes out of the schedule.
  */
 #include "supervisor.h"
 
@@ -15,7 +16,8 @@ void notice_signal(Process *process, int signal) {
   }
   if (signal == SIGSTOP || signal == SIGCONT) process->is_stopped = signal == SIGSTOP;
   FOR_EACH(Thread, thread, threads) {
-    if (signal == SIGSTOP && thread->state == WAITS_FOR_CHILD && waits_for_stop(thread)) wake(thread);
+    if (signal == SIGSTOP && thread->state == WAITS_FOR_CHILD && waits_for_stop(thread))
+      wake(thread);
     if (thread->process != process) continue;
     thread->may_have_signal = true;
     if (thread->state != WAITS_FOR_VFORK) wake(thread);
@@ -29,7 +31,9 @@ void send_signal(Process *process, int signal) {
   notice_signal(process, signal);
 }
 
-/* No replay would repeat a signal from the host. Its sender has no ID in the namespace of the run. */
+/*
+ * No replay would repeat a signal from the host. Its sender has no ID in the namespace of the run.
+ */
 static void refuse_outside_signal(const Thread *thread, const siginfo_t *info) {
   if ((info->si_code != SI_USER && info->si_code != SI_TKILL) || info->si_pid != 0) return;
   char reason[64];
@@ -43,7 +47,10 @@ void check_signal_stop(const Thread *thread, int signal) {
   if (signal == (SIGTRAP | 0x80) || signal == SIGSTOP) return;
   siginfo_t info;
   if (ptrace(PTRACE_GETSIGINFO, thread->tid, 0, &info) == 0) refuse_outside_signal(thread, &info);
-  /* The default action of SIGTSTP, SIGTTIN or SIGTTOU has stopped the process, and the next turn would continue it. */
+  /*
+   * The default action of SIGTSTP, SIGTTIN or SIGTTOU has stopped the process, and the next turn
+   * would continue it.
+   */
   else if (errno == EINVAL) give_up_after_turn(thread->process->job, NO_JOB_CONTROL);
 }
 
@@ -53,14 +60,21 @@ bool peek_signal(pid_t tid, bool is_shared, int nth, siginfo_t *info) {
   return ptrace(PTRACE_PEEKSIGINFO, tid, &range, info) == 1;
 }
 
-/* Call this before `sigtimedwait` or a signalfd takes a signal, because ptrace does not report that. */
+/*
+ * Call this before `sigtimedwait` or a signalfd takes a signal, because ptrace does not report
+ * that.
+ */
 void check_pending_signals(const Thread *thread) {
   siginfo_t info;
   for (int is_shared = 0; is_shared <= 1; is_shared++)
-    for (int nth = 0; peek_signal(thread->tid, is_shared, nth, &info); nth++) refuse_outside_signal(thread, &info);
+    for (int nth = 0; peek_signal(thread->tid, is_shared, nth, &info); nth++)
+      refuse_outside_signal(thread, &info);
 }
 
-/* Returns the address of the signal mask that applies during the thread's call, or 0 if it keeps its own. */
+/*
+ * Returns the address of the signal mask that applies during the thread's call, or 0 if it keeps
+ * its own.
+ */
 static long find_temporary_mask(const Thread *thread) {
   long address = 0;
   switch (thread->registers.orig_rax) {
@@ -107,7 +121,10 @@ static bool is_target(const Thread *sender, const Process *process) {
   return getpgid(process->pid) == (target ? -target : getpgid(sender->tid));
 }
 
-/* In the kernel, `kill(-1)` would reach all nodes. Here it reaches only the sender's job, as in a container. */
+/*
+ * In the kernel, `kill(-1)` would reach all nodes. Here it reaches only the sender's job, as in a
+ * container.
+ */
 static void signal_all_others(Thread *sender, int signal) {
   long result = -ESRCH;
   FOR_EACH(Process, process, processes) {
@@ -127,7 +144,8 @@ void handle_kill(Thread *thread) {
     process->is_signalled = !process->has_ended && is_target(thread, process);
     process->is_killed |= process->is_signalled && signal == SIGKILL;
   }
-  if (call == SYS_kill && (pid_t)argument(thread, 0) == -1) return signal_all_others(thread, signal);
+  if (call == SYS_kill && (pid_t)argument(thread, 0) == -1)
+    return signal_all_others(thread, signal);
   bool was_sent = run_call(thread, thread->registers) == 0 || thread->state == DEAD;
   FOR_EACH(Process, process, processes)
     if (was_sent && process->is_signalled) notice_signal(process, signal);
@@ -136,7 +154,10 @@ void handle_kill(Thread *thread) {
 void handle_signal_wait(Thread *thread) {
   long timeout = thread->registers.orig_rax == SYS_rt_sigtimedwait ? argument(thread, 2) : 0;
   long deadline = timeout ? deadline_after(thread, read_duration(thread, timeout, 1)) : NEVER;
-  /* The kernel may have sent a signal by itself, such as SIGPIPE. With a signal pending, it completes the call at once. */
+  /*
+   * The kernel may have sent a signal by itself, such as SIGPIPE. With a signal pending, it
+   * completes the call at once.
+   */
   thread->may_have_signal = true;
   if (has_signal(thread)) return check_pending_signals(thread);
   if (wait_for(thread, WAITS_FOR_TIME, deadline) == TIMED_OUT) answer(thread, -EAGAIN);

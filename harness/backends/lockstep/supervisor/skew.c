@@ -1,7 +1,12 @@
-/* The wall clock of each node: a fixed offset, a drift and a strobe add up. Monotonic clocks are never skewed. */
+/*
+ * The wall clock of each node: a fixed offset, a drift and a strobe add up. Monotonic clocks are
+ * never skewed.
+ */
 #include "supervisor.h"
 
-/* 2030-01-01T00:00:00Z. It is in the future, so that the files of the host look older than the run. */
+/*
+ * 2030-01-01T00:00:00Z. It is in the future, so that the files of the host look older than the run.
+ */
 #define WALL_AT_START (1893456000 * SECOND)
 
 /* Makes the shared page show this node's clock. A strobe flips only between turns. */

@@ -1,6 +1,7 @@
 /*
- * Tells files.c which files a call is about to create or change. The real times cannot show that, because they advance only at
- * the ticks of the host. A call that then fails for lack of space or permission leaves a stamp, too.
+ * Tells files.c which files a call is about to create or change. The real times cannot show that,
+ * because they advance only at the ticks of the host. A call that then fails for lack of space or
+ * permission leaves a stamp, too.
  */
 #include "faults.h"
 
@@ -11,7 +12,10 @@ typedef enum {
   CHANGES = 8, /* an existing file */
 } Effect;
 
-/* The inode of a new file is known only after the call. One is enough, because only one thread runs. */
+/*
+ * The inode of a new file is known only after the call. One is enough, because only one thread
+ * runs.
+ */
 static struct {
   int folder;
   char name[NAME_MAX + 2];
@@ -24,7 +28,8 @@ void finish_creation(void) {
   if (folder < 0) return;
   creation.folder = -1;
   struct stat file;
-  if (!fstatat(folder, creation.name, &file, AT_SYMLINK_NOFOLLOW)) note_new_file(&file, creation.time);
+  if (!fstatat(folder, creation.name, &file, AT_SYMLINK_NOFOLLOW))
+    note_new_file(&file, creation.time);
   close(folder);
 }
 

@@ -1,16 +1,19 @@
 /*
- * The supervisor runs unmodified Linux programs one thread at a time, on a virtual clock. The same seed and the same commands
- * give the same run, byte for byte.
+ * The supervisor runs unmodified Linux programs one thread at a time, on a virtual clock. The same
+ * seed and the same commands give the same run, byte for byte.
  *
- * A seccomp filter stops a thread at each system call that can sleep, or that tells the time or a random number (calls.c). The
- * kernel still does the work on files, pipes, sockets and memory. The supervisor only makes sure that no call sleeps in the
- * kernel: it holds the thread until the call can complete at once. When all threads are held, the clock jumps to the next
- * deadline (scheduler.c). So `sleep 3600` takes a millisecond, and the load of the host changes nothing.
+ * A seccomp filter stops a thread at each system call that can sleep, or that tells the time or a
+ * random number (calls.c). The kernel still does the work on files, pipes, sockets and memory. The
+ * supervisor only makes sure that no call sleeps in the kernel: it holds the thread until the call
+ * can complete at once. When all threads are held, the clock jumps to the next deadline
+ * (scheduler.c). So `sleep 3600` takes a millisecond, and the load of the host changes nothing.
  *
- * Each stop costs about 10 µs of the processor. The idea of a user-space scheduler over ptrace is that of rr (O'Callahan et al.,
- * "Engineering Record and Replay for Deployability", 2017) and DetTrace (Navarro Leija et al., "Reproducible Containers", 2020).
+ * Each stop costs about 10 µs of the processor. The idea of a user-space scheduler over ptrace is
+ * that of rr (O'Callahan et al., "Engineering Record and Replay for Deployability", 2017) and
+ * DetTrace (Navarro Leija et al., "Reproducible Containers", 2020).
  *
- * schism controls the supervisor through its standard input and output (protocol.def). All times are in ns.
+ * schism controls the supervisor through its standard input and output (protocol.def). All times
+ * are in ns.
  */
 #pragma once
 #define _GNU_SOURCE
@@ -47,7 +50,10 @@
 #define NEVER (1L << 62)
 #define MAX_NODES 256
 
-/* The folder that jobs see as `/`. It is a tmpfs that covers /sys, in this run's mount namespace only. */
+/*
+ * The folder that jobs see as `/`. It is a tmpfs that covers /sys, in this run's mount namespace
+ * only.
+ */
 #define SANDBOX "/sys"
 /* The file behind the shared memory, as jobs see it. */
 #define CLOCK_FILE "/dev/.clock"
@@ -75,7 +81,10 @@ typedef struct {
   struct Machine *machine; /* NULL for programs, which share the sandbox (machines.h) */
 } Node;
 
-/* A command that schism has started, with all its descendants. It ends when its first process ends, as a container does. */
+/*
+ * A command that schism has started, with all its descendants. It ends when its first process ends,
+ * as a container does.
+ */
 typedef struct Job {
   struct Job *next;
   int id;
@@ -87,7 +96,7 @@ typedef struct Job {
   int input;       /* the write end of its standard input */
   Bytes backlog;   /* input that does not fit into the pipe yet */
   size_t reported_backlog;
-  int outputs[2]; /* the read ends of its standard output and error; they only keep the pipes open */
+  int outputs[2]; /* the read ends of its standard output and error, to keep the pipes open */
   ino_t output_inodes[2];
 } Job;
 
@@ -264,9 +273,9 @@ void start_watchdog(void);
 void check_progress(Thread *thread);
 
 /*
- * calls.c. A handler runs when a thread enters the call, and again each time that the thread wakes. It does one of three
- * things: it calls `answer` or `run_call` to complete the call, it holds the thread with `wait_for`, or it does nothing, and
- * the kernel runs the call.
+ * calls.c. A handler runs when a thread enters the call, and again each time that the thread wakes.
+ * It does one of three things: it calls `answer` or `run_call` to complete the call, it holds the
+ * thread with `wait_for`, or it does nothing, and the kernel runs the call.
  */
 typedef void Handler(Thread *thread);
 typedef struct {
@@ -329,7 +338,8 @@ bool has_signal(Thread *thread);
 bool may_have_signalfd_input(const Thread *thread);
 
 /* retry.c */
-#define NO_JOB_CONTROL "uses job control (SIGTSTP or WUNTRACED), which the supervisor does not emulate"
+#define NO_JOB_CONTROL                                                                             \
+  "uses job control (SIGTSTP or WUNTRACED), which the supervisor does not emulate"
 bool waits_for_stop(const Thread *thread);
 Handler handle_child_wait, handle_lock, handle_semop;
 

@@ -2,7 +2,10 @@
 #include "supervisor.h"
 #include <stdarg.h>
 
-/* Ends the supervisor, and with it every job. For errors of the supervisor or the host, never for those of a job. */
+/*
+ * Ends the supervisor, and with it every job. For errors of the supervisor or the host, never for
+ * those of a job.
+ */
 _Noreturn void fail(const char *format, ...) {
   int error = errno;
   va_list arguments;
@@ -57,7 +60,10 @@ uint64_t find_field(const char *text, const char *name, int base) {
   return field ? strtoull(field + strlen(name), NULL, base) : 0;
 }
 
-/* Returns how many descriptors are ready, without waiting. The watchdog's signal must not change the result. */
+/*
+ * Returns how many descriptors are ready, without waiting. The watchdog's signal must not change
+ * the result.
+ */
 int poll_now(struct pollfd *descriptors, size_t count) {
   int ready;
   do ready = poll(descriptors, count, 0);

@@ -1,6 +1,7 @@
 /*
- * The descriptor in the first argument of a call. The scheduler, the disk and the handler all look at it, and each look would
- * cost three system calls. So they share one copy. One is enough, because only one thread runs.
+ * The descriptor in the first argument of a call. The scheduler, the disk and the handler all look
+ * at it, and each look would cost three system calls. So they share one copy. One is enough,
+ * because only one thread runs.
  */
 #include "supervisor.h"
 
@@ -14,7 +15,10 @@ const Target *find_target(const Thread *thread) {
   return target.copy >= 0 ? &target : NULL;
 }
 
-/* Call this before any thread continues. It may close the descriptor, and the copy would keep the file open. */
+/*
+ * Call this before any thread continues. It may close the descriptor, and the copy would keep the
+ * file open.
+ */
 void forget_target(void) {
   if (target.copy >= 0) close(target.copy);
   target.copy = -1;

@@ -1,4 +1,7 @@
-/* The lists of threads and processes, and what happens when they end. All threads but the running one are stopped by ptrace. */
+/*
+ * The lists of threads and processes, and what happens when they end. All threads but the running
+ * one are stopped by ptrace.
+ */
 #include "machines.h"
 #include <sys/prctl.h>
 
@@ -9,11 +12,15 @@
 Thread *threads;
 Process *processes;
 
-/* A new thread whose first stop was reported before its creator's. One is enough, because only one thread runs. */
+/*
+ * A new thread whose first stop was reported before its creator's. One is enough, because only one
+ * thread runs.
+ */
 static pid_t early_tid;
 
 Thread *find_thread(pid_t tid) {
-  FOR_EACH(Thread, thread, threads) if (thread->tid == tid && thread->state != DEAD) return thread;
+  FOR_EACH(Thread, thread, threads)
+    if (thread->tid == tid && thread->state != DEAD) return thread;
   return NULL;
 }
 
@@ -32,7 +39,10 @@ static Process *add_process(pid_t pid, const Process *parent, Job *job) {
   return processes = process;
 }
 
-/* Adds a thread that `parent` has created, or with `parent` NULL the first thread of a job. It may be a new process. */
+/*
+ * Adds a thread that `parent` has created, or with `parent` NULL the first thread of a job. It may
+ * be a new process.
+ */
 Thread *add_thread(pid_t tid, Process *parent, Job *job) {
   bool is_sibling = parent && syscall(SYS_tgkill, parent->pid, tid, 0) == 0;
   Thread *thread = resize(NULL, sizeof *thread);
@@ -74,14 +84,18 @@ static void mark_dead(Thread *thread) {
 static void end_process(Process *process, int status) {
   process->has_ended = true;
   /* A thread that dies inside `execve` gets no report of its own. */
-  FOR_EACH(Thread, thread, threads) if (thread->process == process) mark_dead(thread);
+  FOR_EACH(Thread, thread, threads)
+    if (thread->process == process) mark_dead(thread);
   /* The kernel has released the robust mutexes of the process. */
   wake_changed_futexes(process);
   close(process->pidfd);
   remove_timers(process, false);
   end_vfork(process->pid);
   if (process->pid == process->job->first_pid) process->job->status = status;
-  /* The parent gets SIGCHLD. Telling all processes of the job is simpler than following adoptions, and does no harm. */
+  /*
+   * The parent gets SIGCHLD. Telling all processes of the job is simpler than following adoptions,
+   * and does no harm.
+   */
   FOR_EACH(Process, other, processes)
     if (other->job == process->job && !other->has_ended) notice_signal(other, SIGCHLD);
 }
@@ -96,10 +110,15 @@ static void record_death(Thread *thread, int status) {
   end_process(process, status);
   /* No replay would repeat this death, so it must not look like a crash of the program. */
   if (is_unexplained)
-    give_up_after_turn(process->job, "was killed from outside the run, perhaps because the host ran out of memory");
+    give_up_after_turn(
+        process->job,
+        "was killed from outside the run, perhaps because the host ran out of memory");
 }
 
-/* Waits until a thread stops or dies, and returns its status as from `waitpid`. Records other deaths on the way. */
+/*
+ * Waits until a thread stops or dies, and returns its status as from `waitpid`. Records other
+ * deaths on the way.
+ */
 int await_stop(Thread *thread) {
   if (thread->tid == early_tid) {
     early_tid = 0;
@@ -122,20 +141,24 @@ int await_stop(Thread *thread) {
     }
     if (!reporter && WIFSTOPPED(status)) early_tid = tid;
     if (reporter && !WIFSTOPPED(status)) record_death(reporter, status);
-    if (reporter && WIFSTOPPED(status) && status >> 16 == 0) check_signal_stop(reporter, WSTOPSIG(status));
+    if (reporter && WIFSTOPPED(status) && status >> 16 == 0)
+      check_signal_stop(reporter, WSTOPSIG(status));
     if (reporter == thread) return status;
   }
   return W_EXITCODE(0, SIGKILL);
 }
 
-/* Waits until a dying process is gone. Its descriptors are then closed, so the next thread sees the same state in every run. */
+/*
+ * Waits until a dying process is gone. Its descriptors are then closed, so the next thread sees the
+ * same state in every run.
+ */
 void await_end(Process *process) {
   while (!process->has_ended) await_stop(find_thread(process->pid));
 }
 
 /*
- * A main thread that exits before the other threads stays at its call, because `pidfd_getfd` needs it alive. The supervisor
- * clears the word on which `pthread_join` waits, as the kernel would.
+ * A main thread that exits before the other threads stays at its call, because `pidfd_getfd` needs
+ * it alive. The supervisor clears the word on which `pthread_join` waits, as the kernel would.
  */
 static void park_main_thread(Thread *thread) {
   long address = 0, scratch = push_scratch(thread, &address, sizeof address);
@@ -165,7 +188,9 @@ void handle_exit(Thread *thread) {
   }
 }
 
-/* Frees dead threads and ended processes. Call it only between turns, when nobody points to them. */
+/*
+ * Frees dead threads and ended processes. Call it only between turns, when nobody points to them.
+ */
 void forget_dead_threads(void) {
   for (Thread **link = &threads, *thread; (thread = *link);) {
     if (thread->state != DEAD) link = &thread->next;

@@ -1,7 +1,12 @@
-/* Reading the clock and sleeping. Most readings go through guest/vdso.c, and never reach this file. */
+/*
+ * Reading the clock and sleeping. Most readings go through guest/vdso.c, and never reach this file.
+ */
 #include "supervisor.h"
 
-/* Sleeps end late, as they do on a real machine. Without that, the monitor thread of Go would cause half of all steps. */
+/*
+ * Sleeps end late, as they do on a real machine. Without that, the monitor thread of Go would cause
+ * half of all steps.
+ */
 #define MIN_OVERSLEEP (50 * MICROSECOND)
 #define MAX_OVERSLEEP (2 * MILLISECOND)
 
@@ -55,7 +60,8 @@ void handle_nanosleep(Thread *thread) {
   bool has_clock = thread->registers.orig_rax == SYS_clock_nanosleep;
   bool is_absolute = has_clock && argument(thread, 1) & TIMER_ABSTIME;
   long time = read_duration(thread, argument(thread, has_clock ? 2 : 0), 1);
-  long deadline = is_absolute ? deadline_at(argument(thread, 0), time) : deadline_after(thread, time);
+  long deadline =
+      is_absolute ? deadline_at(argument(thread, 0), time) : deadline_after(thread, time);
   long oversleep = MIN_OVERSLEEP + thread->jitter % MAX_OVERSLEEP;
 
   WaitResult result = wait_for(thread, WAITS_FOR_TIME, earlier(deadline + oversleep, NEVER));

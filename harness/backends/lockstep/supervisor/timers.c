@@ -1,11 +1,17 @@
-/* Alarms, interval timers, POSIX timers and timerfds. Timers that count processor time never expire, because computing is free. */
+/*
+ * Alarms, interval timers, POSIX timers and timerfds. Timers that count processor time never
+ * expire, because computing is free.
+ */
 #include "supervisor.h"
 #include <dirent.h>
 #include <limits.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
 
-/* A shorter interval expires in batches. Otherwise an idle second could take a billion rounds of the scheduler. */
+/*
+ * A shorter interval expires in batches. Otherwise an idle second could take a billion rounds of
+ * the scheduler.
+ */
 #define MIN_TIMER_GAP (50 * MICROSECOND)
 
 typedef enum { ALARM, POSIX_TIMER, TIMERFD } TimerKind;
@@ -19,7 +25,8 @@ typedef struct Timer {
   clockid_t clock;
   struct sigevent notification;
   long due, interval;
-  long overrun, next_overrun; /* the extra expirations of the last delivered signal, and of the last one sent */
+  /* The extra expirations of the last delivered signal, and of the last one sent. */
+  long overrun, next_overrun;
 } Timer;
 
 static Timer *timers;
@@ -59,15 +66,21 @@ static int find_eventfd(const Process *process, long id) {
   DIR *folder = opendir(path);
   int fd = -1;
   for (struct dirent *entry; folder && fd < 0 && (entry = readdir(folder));)
-    if (entry->d_name[0] != '.' && find_eventfd_id(process, atoi(entry->d_name)) == id) fd = atoi(entry->d_name);
+    if (entry->d_name[0] != '.' && find_eventfd_id(process, atoi(entry->d_name)) == id)
+      fd = atoi(entry->d_name);
   if (folder) closedir(folder);
   return fd;
 }
 
-/* A timerfd whose descriptor was closed lives on in copies from `dup` or `fork`. Returns whether it has moved to one. */
+/*
+ * A timerfd whose descriptor was closed lives on in copies from `dup` or `fork`. Returns whether it
+ * has moved to one.
+ */
 static bool move_to_copy(Timer *timer) {
   FOR_EACH(Process, process, processes) {
-    int fd = process->job == timer->process->job && !process->has_ended ? find_eventfd(process, timer->id) : -1;
+    int fd = process->job == timer->process->job && !process->has_ended
+                 ? find_eventfd(process, timer->id)
+                 : -1;
     if (fd < 0) continue;
     timer->process = process;
     timer->fd = fd;
@@ -146,7 +159,8 @@ void handle_timer_delete(Thread *thread) {
 /* POSIX timers and timerfds have the same arguments. */
 static void get_or_set(Thread *thread, Timer *timer, bool sets) {
   Timer old = *timer;
-  if (sets) read_setting(thread, argument(thread, 2), timer, 1, argument(thread, 1) & TIMER_ABSTIME);
+  if (sets)
+    read_setting(thread, argument(thread, 2), timer, 1, argument(thread, 1) & TIMER_ABSTIME);
   write_setting(thread, argument(thread, sets ? 3 : 1), &old, 1);
   answer(thread, 0);
 }
@@ -172,7 +186,10 @@ void handle_timer_time(Thread *thread) {
   else get_or_set(thread, timer, call == SYS_timer_settime);
 }
 
-/* Runs a call that creates an eventfd. The kernel reuses IDs and descriptors, so a closed timerfd may have had them. */
+/*
+ * Runs a call that creates an eventfd. The kernel reuses IDs and descriptors, so a closed timerfd
+ * may have had them.
+ */
 static long create_eventfd(Thread *thread, Registers registers) {
   long fd = run_call(thread, registers);
   if (fd < 0) return fd;
@@ -180,14 +197,18 @@ static long create_eventfd(Thread *thread, Registers registers) {
   for (Timer *timer = timers, *next; timer; timer = next) {
     next = timer->next;
     bool has_same_fd = timer->process == thread->process && timer->fd == fd;
-    if (timer->kind == TIMERFD && (timer->id == id || (has_same_fd && !move_to_copy(timer)))) remove_timer(timer);
+    if (timer->kind == TIMERFD && (timer->id == id || (has_same_fd && !move_to_copy(timer))))
+      remove_timer(timer);
   }
   return fd;
 }
 
 void handle_eventfd(Thread *thread) { create_eventfd(thread, thread->registers); }
 
-/* An eventfd reads and polls like a timerfd, and has the same flags. The supervisor adds the expirations to its counter. */
+/*
+ * An eventfd reads and polls like a timerfd, and has the same flags. The supervisor adds the
+ * expirations to its counter.
+ */
 void handle_timerfd_create(Thread *thread) {
   Registers registers = thread->registers;
   registers.orig_rax = SYS_eventfd2;
@@ -232,7 +253,9 @@ static void add_expirations(Timer *timer, uint64_t count) {
   close(copy);
 }
 
-/* As in Linux, a timer has at most one signal in the queue. Further expirations count as overruns. */
+/*
+ * As in Linux, a timer has at most one signal in the queue. Further expirations count as overruns.
+ */
 static void send_timer_signal(Timer *timer, long count) {
   const struct sigevent *event = &timer->notification;
   if (event->sigev_notify == SIGEV_NONE) return;
@@ -263,7 +286,10 @@ static void expire(Timer *timer) {
 
 /* Fires the timers that are due, and returns when the next one is. */
 long fire_timers(void) {
-  /* A signal can end a process and so remove timers. The search therefore starts again after each expiry. */
+  /*
+   * A signal can end a process and so remove timers. The search therefore starts again after each
+   * expiry.
+   */
   for (Timer *timer = timers; timer;) {
     if (timer->due > now()) timer = timer->next;
     else {

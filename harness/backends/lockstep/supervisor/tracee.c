@@ -1,4 +1,7 @@
-/* Access to the registers, memory and descriptors of a stopped thread, and the ways to complete its system call. */
+/*
+ * Access to the registers, memory and descriptors of a stopped thread, and the ways to complete its
+ * system call.
+ */
 #include "supervisor.h"
 #include <sys/uio.h>
 
@@ -35,8 +38,9 @@ void poke_zeros(const Thread *thread, long address, size_t size) {
 }
 
 /*
- * Copies a replacement for an argument into the thread's memory, and returns its address. It goes into the unused end of the
- * shared page, because the stack of a goroutine may have no room. Each call overwrites the last.
+ * Copies a replacement for an argument into the thread's memory, and returns its address. It goes
+ * into the unused end of the shared page, because the stack of a goroutine may have no room. Each
+ * call overwrites the last.
  */
 long push_scratch(const Thread *thread, const void *data, size_t size) {
   long address = VDSO_ADDRESS + SHARED_SIZE - 256;
@@ -49,7 +53,10 @@ int borrow(const Process *process, int fd) {
   return syscall(SYS_pidfd_getfd, process->pidfd, fd, 0);
 }
 
-/* Completes the call with this result, which is a negative error number on failure. The kernel does not run it. */
+/*
+ * Completes the call with this result, which is a negative error number on failure. The kernel does
+ * not run it.
+ */
 void answer(Thread *thread, long result) {
   Registers registers = thread->registers;
   registers.orig_rax = -1;
@@ -57,13 +64,19 @@ void answer(Thread *thread, long result) {
   ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
 }
 
-/* Lets the kernel run the call now, with changed registers, and returns its result. The call must not sleep. */
+/*
+ * Lets the kernel run the call now, with changed registers, and returns its result. The call must
+ * not sleep.
+ */
 long run_call(Thread *thread, Registers registers) {
   ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
   ptrace(PTRACE_SYSCALL, thread->tid, 0, 0);
   await_stop(thread);
   if (ptrace(PTRACE_GETREGS, thread->tid, 0, &registers)) return -ESRCH;
-  /* The program expects its own arguments back. `orig_rax` stays, so that the kernel can restart the call after a signal. */
+  /*
+   * The program expects its own arguments back. `orig_rax` stays, so that the kernel can restart
+   * the call after a signal.
+   */
   Registers restored = thread->registers;
   restored.rax = registers.rax;
   ptrace(PTRACE_SETREGS, thread->tid, 0, &restored);
@@ -71,8 +84,9 @@ long run_call(Thread *thread, Registers registers) {
 }
 
 /*
- * Undoes `run_call` after an attempt that had no effect: the thread stands at the entry of its call again. Returns false if a
- * signal came first. The thread then repeats the call by itself, and the handler must do nothing more.
+ * Undoes `run_call` after an attempt that had no effect: the thread stands at the entry of its call
+ * again. Returns false if a signal came first. The thread then repeats the call by itself, and the
+ * handler must do nothing more.
  */
 bool rewind_call(Thread *thread) {
   Registers registers = thread->registers;

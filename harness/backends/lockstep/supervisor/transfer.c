@@ -1,4 +1,7 @@
-/* Reading and writing. A thread is held until its descriptor is ready, and then the kernel runs the call. */
+/*
+ * Reading and writing. A thread is held until its descriptor is ready, and then the kernel runs the
+ * call.
+ */
 #include "machines.h"
 #include <limits.h>
 #include <stddef.h>
@@ -56,11 +59,17 @@ static WaitResult wait_for_target(Thread *thread, const Target *target, short ev
   WaitResult result =
       wait_for(thread, WAITS_FOR_FILES, duration ? deadline_after(thread, duration) : NEVER);
   if (result == TIMED_OUT) answer(thread, -EAGAIN);
-  /* After INTERRUPTED the kernel runs the call. It sees the signal, returns at once, and applies SA_RESTART. */
+  /*
+   * After INTERRUPTED the kernel runs the call. It sees the signal, returns at once, and applies
+   * SA_RESTART.
+   */
   return result;
 }
 
-/* Runs the call as if the descriptor were non-blocking. Nobody can notice, because no other thread runs meanwhile. */
+/*
+ * Runs the call as if the descriptor were non-blocking. Nobody can notice, because no other thread
+ * runs meanwhile.
+ */
 static long run_without_blocking(Thread *thread, const Target *target) {
   int flags = fcntl(target->copy, F_GETFL);
   fcntl(target->copy, F_SETFL, flags | O_NONBLOCK);
@@ -74,7 +83,10 @@ static bool is_random_device(const struct stat *file) {
          (file->st_rdev == makedev(1, 8) || file->st_rdev == makedev(1, 9));
 }
 
-/* Tries a call on a descriptor that `poll` does not call ready. Returns false if the call would block. */
+/*
+ * Tries a call on a descriptor that `poll` does not call ready. Returns false if the call would
+ * block.
+ */
 static bool try_anyway(Thread *thread, const Target *target) {
   return run_without_blocking(thread, target) != -EAGAIN || !rewind_call(thread);
 }
@@ -89,7 +101,10 @@ static void read_random_device(Thread *thread) {
   answer(thread, filled > 0 || size == 0 ? (long)filled : -EFAULT);
 }
 
-/* Whether `read` or `write` on the descriptor does the same as the call, which has no address and no control message. */
+/*
+ * Whether `read` or `write` on the descriptor does the same as the call, which has no address and
+ * no control message.
+ */
 static bool is_plain(const Thread *thread) {
   long call = thread->registers.orig_rax;
   if (call == SYS_sendto || call == SYS_recvfrom) return argument(thread, 4) == 0;
@@ -106,11 +121,14 @@ static bool waits_for_all(const Thread *thread, const Target *target) {
   return type == SOCK_STREAM && is_plain(thread);
 }
 
-/* With MSG_WAITALL, a read returns when its buffers are full. So the supervisor collects the bytes. */
+/*
+ * With MSG_WAITALL, a read returns when its buffers are full. So the supervisor collects the bytes.
+ */
 static void read_in_parts(Thread *thread, const Target *target) {
   size_t missing = measure_buffers(thread) - thread->written;
   ssize_t size = recv(target->copy, part, missing < MAX_PART ? missing : MAX_PART, MSG_DONTWAIT);
-  if (size < 0 && errno != EAGAIN) return answer(thread, thread->written ? (long)thread->written : -errno);
+  if (size < 0 && errno != EAGAIN)
+    return answer(thread, thread->written ? (long)thread->written : -errno);
   if (size > 0 && fill_buffers(thread, thread->written, part, size) != (size_t)size)
     return answer(thread, -EFAULT);
   if (size > 0) thread->written += size;
@@ -125,10 +143,12 @@ static void read_in_parts(Thread *thread, const Target *target) {
 
 static void read_from(Thread *thread, const Target *target) {
   if (is_random_device(&target->file)) return read_random_device(thread);
-  if (S_ISREG(target->file.st_mode) && target->file.st_size == 0 && read_proc_file(thread, target->copy))
+  if (S_ISREG(target->file.st_mode) && target->file.st_size == 0 &&
+      read_proc_file(thread, target->copy))
     return;
   /* A signalfd has no file type. */
-  if (thread->process->has_signalfd && !(target->file.st_mode & S_IFMT)) check_pending_signals(thread);
+  if (thread->process->has_signalfd && !(target->file.st_mode & S_IFMT))
+    check_pending_signals(thread);
   if (!may_block(thread, target)) return;
   if (waits_for_all(thread, target)) return read_in_parts(thread, target);
   if (is_ready(target, POLLIN) || has_signal(thread)) return;
@@ -141,7 +161,9 @@ void handle_read(Thread *thread) {
   if (target) read_from(thread, target);
 }
 
-/* Returns 1 or 2 if the file is the standard output or error of the thread's job, and otherwise 0. */
+/*
+ * Returns 1 or 2 if the file is the standard output or error of the thread's job, and otherwise 0.
+ */
 static int find_job_output(const Thread *thread, const struct stat *file) {
   for (int fd = 1; fd <= 2; fd++)
     if (S_ISFIFO(file->st_mode) && file->st_ino == thread->process->job->output_inodes[fd - 1])
@@ -162,7 +184,10 @@ static void write_job_output(Thread *thread, int fd) {
   answer(thread, sent > 0 || measure_buffers(thread) == 0 ? (long)sent : -EFAULT);
 }
 
-/* A blocking write returns when all its bytes are written, and they may not fit at once. So the supervisor writes them. */
+/*
+ * A blocking write returns when all its bytes are written, and they may not fit at once. So the
+ * supervisor writes them.
+ */
 static void write_in_parts(Thread *thread, const Target *target, size_t total) {
   size_t offered = read_buffers(thread, thread->written, part, MAX_PART);
   int flags = fcntl(target->copy, F_GETFL);
@@ -174,7 +199,10 @@ static void write_in_parts(Thread *thread, const Target *target, size_t total) {
 
   bool is_over = has_failed || thread->written == total;
   if (!is_over && wait_for_target(thread, target, POLLOUT) == HELD) return;
-  /* If nothing was written, the kernel runs the call and reports the error, with SIGPIPE if that is due. */
+  /*
+   * If nothing was written, the kernel runs the call and reports the error, with SIGPIPE if that is
+   * due.
+   */
   if (thread->written > 0) answer(thread, thread->written);
 }
 

@@ -1,17 +1,23 @@
 /*
- * One turn of one thread. A turn is a random number of steps, and a step is a trapped system call. Each step costs a
- * microsecond of virtual time, and computing between steps is free.
+ * One turn of one thread. A turn is a random number of steps, and a step is a trapped system call.
+ * Each step costs a microsecond of virtual time, and computing between steps is free.
  *
- * Calls on regular files are not steps. How many of them a program makes while it loads depends on its folder and on caches
- * such as Python's .pyc files, and that must not change the schedule.
+ * Calls on regular files are not steps. How many of them a program makes while it loads depends on
+ * its folder and on caches such as Python's .pyc files, and that must not change the schedule.
  */
 #include "supervisor.h"
 
 #define MAX_STEPS_PER_TURN 200
 #define STEP_COST MICROSECOND
-/* Steps that poll in vain are expensive. A whole turn of them would freeze all other nodes for 50 ms. */
+/*
+ * Steps that poll in vain are expensive. A whole turn of them would freeze all other nodes for 50
+ * ms.
+ */
 #define MAX_TURN_TIME (500 * MICROSECOND)
-/* A thread that only reads files, such as one that polls for a file, takes a step after this many calls. */
+/*
+ * A thread that only reads files, such as one that polls for a file, takes a step after this many
+ * calls.
+ */
 #define MAX_FILE_CALLS_PER_STEP 20000
 #define MAX_GAIN_BETWEEN_STOPS (2 * READINGS_PER_STEP * READING_COST)
 
@@ -19,13 +25,19 @@ uint64_t digest = 0xcbf29ce484222325;
 long steps;
 FILE *trace;
 
-/* FNV-1a. Two runs with the same digest took the same steps at the same times, and printed the same bytes. */
+/*
+ * FNV-1a. Two runs with the same digest took the same steps at the same times, and printed the same
+ * bytes.
+ */
 void add_to_digest(const void *data, size_t size) {
   for (size_t i = 0; i < size; i++) digest = (digest ^ ((const uint8_t *)data)[i]) * 0x100000001b3;
 }
 
 static void count_step(Thread *thread, const char *name) {
-  /* A thread that polls in vain pays more each time, up to 256 steps. Otherwise a second of polling would take minutes. */
+  /*
+   * A thread that polls in vain pays more each time, up to 256 steps. Otherwise a second of polling
+   * would take minutes.
+   */
   clock_page->now += STEP_COST << earlier(thread->vain_polls / 2, 8);
   clock_page->readings = 0;
   thread->file_calls = 0;
@@ -75,13 +87,19 @@ static bool receive_signal(Thread *thread, int signal) {
     count_step(thread, "rdtsc");
     return true;
   }
-  /* A real stop would confuse ptrace. `notice_signal` has already taken the process out of the schedule. */
+  /*
+   * A real stop would confuse ptrace. `notice_signal` has already taken the process out of the
+   * schedule.
+   */
   if (signal == SIGSTOP) thread->yields = true;
   else thread->signal = signal;
   return false;
 }
 
-/* The clock is writable, because each reading advances it. A wild pointer in one job must not change the time of all. */
+/*
+ * The clock is writable, because each reading advances it. A wild pointer in one job must not
+ * change the time of all.
+ */
 static void guard_clock(Thread *thread, ClockPage before) {
   ClockPage after = *clock_page;
   bool is_plausible = after.now >= before.now && after.now <= before.now + MAX_GAIN_BETWEEN_STOPS;
@@ -116,8 +134,12 @@ void take_turn(Thread *thread) {
   thread->is_urgent = false;
   thread->yields = false;
   long end = now() + MAX_TURN_TIME;
-  /* A turn ends before a handler runs, never after: another thread could invalidate what the handler has checked. */
-  for (long left = 1 + next_random(&schedule_random) % MAX_STEPS_PER_TURN; left > 0 && now() < end;) {
+  /*
+   * A turn ends before a handler runs, never after: another thread could invalidate what the
+   * handler has checked.
+   */
+  for (long left = 1 + next_random(&schedule_random) % MAX_STEPS_PER_TURN;
+       left > 0 && now() < end;) {
     if (thread->is_in_call) run_handler(thread);
     if (thread->state != RUNNABLE || thread->yields) break;
     left -= resume(thread);

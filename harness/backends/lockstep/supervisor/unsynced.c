@@ -1,13 +1,15 @@
 /*
- * The changes to a data folder that have not reached the disk. The kernel applies each change at once. This log keeps what is
- * needed to undo it in a power failure (power.c), until a sync makes it durable.
+ * The changes to a data folder that have not reached the disk. The kernel applies each change at
+ * once. This log keeps what is needed to undo it in a power failure (power.c), until a sync makes
+ * it durable.
  *
  * The rules are those of ext4, which promises more than POSIX does:
  * - Changes of names and truncations form one journal. Any sync commits the whole journal.
- * - Writes become durable only with a sync of their own file, or when the journal commits a later truncation of the file, or a
- *   rename that puts it in the place of another file (`auto_da_alloc`).
+ * - Writes become durable only with a sync of their own file, or when the journal commits a later
+ * truncation of the file, or a rename that puts it in the place of another file (`auto_da_alloc`).
  *
- * Writing back early is always allowed. So the log does that with whatever it cannot undo, and when it grows too large.
+ * Writing back early is always allowed. So the log does that with whatever it cannot undo, and when
+ * it grows too large.
  */
 #include "faults.h"
 
@@ -15,7 +17,10 @@
 #define MAX_OLD_BYTES (32L << 20)
 #define MAX_FILES 64
 
-/* Opens a file again. Unlike a copy, the result shares no position and no lock with the program's descriptor. */
+/*
+ * Opens a file again. Unlike a copy, the result shares no position and no lock with the program's
+ * descriptor.
+ */
 int reopen(int fd, int flags) {
   char path[32];
   snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
@@ -74,7 +79,10 @@ void drop_durable_changes(Unsynced *log) {
   close_unmarked_files(log);
 }
 
-/* Commits the journal and the writes to a file, which may be NULL, up to the change with this number. */
+/*
+ * Commits the journal and the writes to a file, which may be NULL, up to the change with this
+ * number.
+ */
 void sync_file(Unsynced *log, DataFile *synced, long last_number) {
   FOR_EACH(DataFile, file, log->files) file->is_marked = file == synced;
   for (size_t i = log->count; i-- > 0;) {
@@ -138,7 +146,8 @@ void record_create(Unsynced *log, const char *path) {
 }
 
 void record_unlink(Unsynced *log, const char *path, int removed) {
-  add_change(log, (Change){.kind = UNLINK, .path = strdup(path), .removed = keep_file(log, removed)});
+  add_change(log,
+             (Change){.kind = UNLINK, .path = strdup(path), .removed = keep_file(log, removed)});
 }
 
 /* `removed` is the file that had the new name, or -1. */

@@ -1,6 +1,7 @@
 /*
- * Users on a machine. Without privileges, a user namespace has only one user. So the supervisor pretends: a process remembers the
- * IDs that it has set, and every file seems to belong to the process that looks at it. No permission is ever denied.
+ * Users on a machine. Without privileges, a user namespace has only one user. So the supervisor
+ * pretends: a process remembers the IDs that it has set, and every file seems to belong to the
+ * process that looks at it. No permission is ever denied.
  */
 #include "machines.h"
 

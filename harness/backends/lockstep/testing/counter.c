@@ -1,6 +1,7 @@
 /*
- * Usage: counter STYLE correct|broken. Keeps a counter in the working folder, in one of the usual ways. It prints the value that
- * it has recovered, and then stores and prints the next ones. The broken mode leaves out one sync.
+ * Usage: counter STYLE correct|broken. Keeps a counter in the working folder, in one of the usual
+ * ways. It prints the value that it has recovered, and then stores and prints the next ones. The
+ * broken mode leaves out one sync.
  */
 #include <dirent.h>
 #include <fcntl.h>

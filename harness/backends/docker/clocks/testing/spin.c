@@ -1,8 +1,9 @@
 /*
- * A test program whose threads read the wall clock in a loop, through every libc function. A reading is correct if it is
- * unshifted, or ahead by one of the two offsets in the arguments. Every 20 ms the program writes to the file in its first
- * argument: an iteration number, the count of all readings, the count of wrong ones, and how far the wall clock and the
- * monotonic clock are ahead of the kernel's, in microseconds.
+ * A test program whose threads read the wall clock in a loop, through every libc function. A
+ * reading is correct if it is unshifted, or ahead by one of the two offsets in the arguments. Every
+ * 20 ms the program writes to the file in its first argument: an iteration number, the count of all
+ * readings, the count of wrong ones, and how far the wall clock and the monotonic clock are ahead
+ * of the kernel's, in microseconds.
  */
 #define _GNU_SOURCE
 #include <pthread.h>
@@ -28,16 +29,19 @@ static int64_t ask(clockid_t clock) {
 static int64_t ask_wall(int way) {
   struct timeval t;
   switch (way) {
-    case 0: return ask(CLOCK_REALTIME);
-    case 1: return ask(CLOCK_REALTIME_COARSE);
-    case 2: gettimeofday(&t, NULL); return t.tv_sec * second + t.tv_usec * 1000;
-    default: return time(NULL) * second;
+  case 0: return ask(CLOCK_REALTIME);
+  case 1: return ask(CLOCK_REALTIME_COARSE);
+  case 2: gettimeofday(&t, NULL); return t.tv_sec * second + t.tv_usec * 1000;
+  default: return time(NULL) * second;
   }
 }
 
 static void *spin(void *unused) {
   for (long n = 0;; n++) {
-    /* Read the monotonic clock before and after the wall clock, so that a preemption in between cannot look like a shift. */
+    /*
+     * Read the monotonic clock before and after the wall clock, so that a preemption in between
+     * cannot look like a shift.
+     */
     int64_t before = ask(CLOCK_MONOTONIC), wall = ask_wall(n % 4), after = ask(CLOCK_MONOTONIC);
     int64_t early = wall - after - start, late = wall - before - start;
     int64_t slack = n % 4 == 3 ? second + 100000000 : 100000000;
@@ -58,7 +62,10 @@ static int64_t ask_kernel(clockid_t clock) {
   return t.tv_sec * second + t.tv_nsec;
 }
 
-/* Measures how far a clock is ahead of the kernel's, in microseconds. Uses the fastest of 100 samples, to ignore preemptions. */
+/*
+ * Measures how far a clock is ahead of the kernel's, in microseconds. Uses the fastest of 100
+ * samples, to ignore preemptions.
+ */
 static long ahead(clockid_t clock) {
   int64_t closest = INT64_MAX, result = 0;
   for (int n = 0; n < 100; n++) {

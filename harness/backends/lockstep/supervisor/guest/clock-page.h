@@ -1,4 +1,6 @@
-/* The memory that the supervisor shares with every process: the code of `vdso.c`, then the clock. */
+/*
+ * The memory that the supervisor shares with every process: the code of `vdso.c`, then the clock.
+ */
 #pragma once
 #include <time.h>
 
@@ -21,12 +23,14 @@ typedef struct {
   long now;       /* ns since the start of the run */
   long wall_base; /* the wall clock of the running node when `now` is 0, in ns since 1970 */
   long readings;  /* how often the running thread has read the clock since its last step */
-  long drift_rate, drift_start; /* from that time on, the wall clock gains this many ns in 2^32 ns */
+  long drift_rate,
+      drift_start; /* from that time on, the wall clock gains this many ns in 2^32 ns */
 } ClockPage;
 
 /* Returns by how much a clock is ahead of `now`. */
 static inline long clock_base(const volatile ClockPage *page, clockid_t clock) {
   if (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI)
-    return page->wall_base + (long)((__int128)(page->now - page->drift_start) * page->drift_rate >> 32);
+    return page->wall_base +
+           (long)((__int128)(page->now - page->drift_start) * page->drift_rate >> 32);
   return UPTIME_AT_START;
 }

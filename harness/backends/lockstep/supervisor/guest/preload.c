@@ -1,6 +1,7 @@
 /*
- * Loaded into dynamically linked programs with LD_PRELOAD. The `std::random_device` of libstdc++ uses the instructions RDSEED
- * and RDRAND, which the supervisor cannot trap. This replacement asks the kernel, where the supervisor answers.
+ * Loaded into dynamically linked programs with LD_PRELOAD. The `std::random_device` of libstdc++
+ * uses the instructions RDSEED and RDRAND, which the supervisor cannot trap. This replacement asks
+ * the kernel, where the supervisor answers.
  */
 #include <sys/syscall.h>
 

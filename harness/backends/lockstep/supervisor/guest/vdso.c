@@ -1,4 +1,7 @@
-/* Replaces the kernel's vDSO in every process, so that it reads the virtual clock without a system call. */
+/*
+ * Replaces the kernel's vDSO in every process, so that it reads the virtual clock without a system
+ * call.
+ */
 #include "clock-page.h"
 #include <sys/syscall.h>
 #include <sys/time.h>

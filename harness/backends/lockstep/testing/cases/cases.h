@@ -1,6 +1,7 @@
 /*
- * Test cases for the emulated system calls. A `CASE` must hold under the supervisor and on the real kernel, which is the
- * oracle. A `VIRTUAL_CASE` holds only under the supervisor. A `JOB` runs alone, and calls.lockstep.test.ts judges its end.
+ * Test cases for the emulated system calls. A `CASE` must hold under the supervisor and on the real
+ * kernel, which is the oracle. A `VIRTUAL_CASE` holds only under the supervisor. A `JOB` runs
+ * alone, and calls.lockstep.test.ts judges its end.
  */
 #pragma once
 #define _GNU_SOURCE
@@ -36,18 +37,24 @@ void add_case(const char *file, const char *name, Kind kind, void (*run)(void));
 
 #define DEFINE(name, kind)                                                                         \
   static void name(void);                                                                          \
-  __attribute__((constructor)) static void add_##name(void) { add_case(__FILE__, #name, kind, name); } \
+  __attribute__((constructor)) static void add_##name(void) {                                      \
+    add_case(__FILE__, #name, kind, name);                                                         \
+  }                                                                                                \
   static void name(void)
 #define CASE(name) DEFINE(name, EVERYWHERE)
 #define VIRTUAL_CASE(name) DEFINE(name, VIRTUAL)
 #define JOB(name) DEFINE(name, ALONE)
 
-/* Makes exactly this system call, where libc might choose another. Returns a negative error number on failure. */
+/*
+ * Makes exactly this system call, where libc might choose another. Returns a negative error number
+ * on failure.
+ */
 #define SYS(name, ...) with_errno(syscall(SYS_##name, ##__VA_ARGS__))
 long with_errno(long result);
 
 #define CHECK(condition) check_equal(__FILE__, __LINE__, #condition, !!(condition), 1)
-#define EQUAL(actual, expected) check_equal(__FILE__, __LINE__, #actual, (long)(actual), (long)(expected))
+#define EQUAL(actual, expected)                                                                    \
+  check_equal(__FILE__, __LINE__, #actual, (long)(actual), (long)(expected))
 void check_equal(const char *file, int line, const char *text, long actual, long expected);
 
 /* Checks that a statement takes this many ms. Only on virtual time is there an upper limit. */
@@ -82,7 +89,10 @@ int reap(pid_t child);
 pthread_t start_thread(void *(*run)(void *));
 void catch_signal(int signal, int flags);
 sigset_t block_signal(int signal);
-/* Sends SIGALRM again and again, because on a busy host the first one may come before the call that it should interrupt. */
+/*
+ * Sends SIGALRM again and again, because on a busy host the first one may come before the call that
+ * it should interrupt.
+ */
 void keep_interrupting(int flags);
 int create_epoll(int watched);
 /* Returns the beginning of a file. The text is valid until the next call. */

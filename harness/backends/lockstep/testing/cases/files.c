@@ -15,7 +15,10 @@ static long read_mtime(const char *path) {
   return time.tv_sec * SECOND + time.tv_nsec;
 }
 
-/* Checks that a statement gives a file the current time. The kernel stamps files with a clock that lags by a tick. */
+/*
+ * Checks that a statement gives a file the current time. The kernel stamps files with a clock that
+ * lags by a tick.
+ */
 #define STAMPS(path, statement)                                                                    \
   do {                                                                                             \
     long old = read_mtime(path);                                                                   \

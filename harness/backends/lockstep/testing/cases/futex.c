@@ -22,7 +22,8 @@ CASE(a_condition_times_out_on_either_clock) {
   pthread_mutex_lock(&mutex);
   for (clockid_t clock = CLOCK_REALTIME; clock <= CLOCK_MONOTONIC; clock++)
     TAKES(BRIEF, long end = read_ns(clock) + BRIEF * MS;
-          EQUAL(pthread_cond_clockwait(&changed, &mutex, clock, &(struct timespec){end / SECOND, end % SECOND}),
+          EQUAL(pthread_cond_clockwait(&changed, &mutex, clock,
+                                       &(struct timespec){end / SECOND, end % SECOND}),
                 ETIMEDOUT));
 }
 
@@ -48,7 +49,8 @@ CASE(a_requeued_waiter_wakes) {
 
 CASE(wake_op_changes_the_second_word_and_wakes_its_waiter) {
   pthread_t waiter = start_thread(wait_with_bit_2);
-  int keep = FUTEX_OP(FUTEX_OP_ADD, 0, FUTEX_OP_CMP_EQ, 0), add = FUTEX_OP(FUTEX_OP_ADD, 5, FUTEX_OP_CMP_EQ, 0);
+  int keep = FUTEX_OP(FUTEX_OP_ADD, 0, FUTEX_OP_CMP_EQ, 0),
+      add = FUTEX_OP(FUTEX_OP_ADD, 5, FUTEX_OP_CMP_EQ, 0);
   while (SYS(futex, &other_word, FUTEX_WAKE_OP_PRIVATE, 1, 1L, &word, keep) == 0) sleep_ms(1);
   pthread_join(waiter, NULL);
   EQUAL(SYS(futex, &other_word, FUTEX_WAKE_OP_PRIVATE, 1, 1L, &word, add), 0);

@@ -49,7 +49,8 @@ VIRTUAL_CASE(the_machine_is_idle_and_has_two_processors_and_8_gb) {
   uint64_t mask = 2;
   CHECK(SYS(getrusage, RUSAGE_SELF, &usage) == 0 && usage.ru_maxrss == 0);
   CHECK(SYS(times, &used) / 100 == read_ns(CLOCK_MONOTONIC) / SECOND && used.tms_utime == 0);
-  CHECK(SYS(sysinfo, &info) == 0 && info.totalram * info.mem_unit == 8L << 30 && info.loads[0] == 0);
+  CHECK(SYS(sysinfo, &info) == 0 && info.totalram * info.mem_unit == 8L << 30 &&
+        info.loads[0] == 0);
   EQUAL(SYS(sched_setaffinity, 0, sizeof mask, &mask), 0);
   CHECK(SYS(getcpu, &processor, NULL, NULL) == 0 && processor == 0);
   CHECK(SYS(sched_getaffinity, 0, sizeof mask, &mask) == sizeof mask && mask == 3);
@@ -64,8 +65,13 @@ VIRTUAL_CASE(calls_that_would_bypass_the_supervisor_are_missing) {
 
 /* Prints one line for each source that differs between two runs on a real machine. */
 JOB(print_sources_of_chance) {
-  const char *files[] = {"/proc/sys/kernel/random/uuid", "/proc/uptime", "/proc/stat", "/proc/meminfo",
-                         "/proc/self/stat", "/proc/self/status", "/proc/self/schedstat"};
+  const char *files[] = {"/proc/sys/kernel/random/uuid",
+                         "/proc/uptime",
+                         "/proc/stat",
+                         "/proc/meminfo",
+                         "/proc/self/stat",
+                         "/proc/self/status",
+                         "/proc/self/schedstat"};
   long words[3];
   struct stat file;
   int device = open("/dev/urandom", O_RDONLY);

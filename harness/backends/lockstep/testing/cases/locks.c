@@ -16,7 +16,8 @@ static void contend(int way) {
   char byte;
   pipe(locked);
   pipe(release);
-  CHILD(close(release[1]); lock(way, true); write(locked[1], "a", 1); read(release[0], &byte, 1); sleep_ms(BRIEF));
+  CHILD(close(release[1]); lock(way, true); write(locked[1], "a", 1); read(release[0], &byte, 1);
+        sleep_ms(BRIEF));
   read(locked[0], &byte, 1);
   EQUAL(lock(way, false), -EAGAIN);
   keep_interrupting(0);

@@ -30,8 +30,10 @@ CASE(a_user_can_give_a_file_to_itself) {
 
 static void expect_ids(long user, long group) {
   uid_t users[3], groups[3];
-  CHECK(SYS(getuid) == user && SYS(geteuid) == user && SYS(getgid) == group && SYS(getegid) == group);
-  CHECK(!SYS(getresuid, users, users + 1, users + 2) && !SYS(getresgid, groups, groups + 1, groups + 2));
+  CHECK(SYS(getuid) == user && SYS(geteuid) == user && SYS(getgid) == group &&
+        SYS(getegid) == group);
+  CHECK(!SYS(getresuid, users, users + 1, users + 2) &&
+        !SYS(getresgid, groups, groups + 1, groups + 2));
   CHECK(users[1] == user && groups[1] == group);
 }
 

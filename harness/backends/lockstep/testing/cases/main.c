@@ -1,4 +1,7 @@
-/* Usage: cases native|virtual SUBJECT.c, or cases job NAME. Each case runs in its own process. Only failures are printed. */
+/*
+ * Usage: cases native|virtual SUBJECT.c, or cases job NAME. Each case runs in its own process. Only
+ * failures are printed.
+ */
 #include "cases.h"
 
 bool is_virtual;
@@ -101,7 +104,8 @@ int main(int argc, char **argv) {
       cases[i].run();
       return 0;
     }
-    if (strcmp(cases[i].file, argv[2]) || cases[i].kind > (is_virtual ? VIRTUAL : EVERYWHERE)) continue;
+    if (strcmp(cases[i].file, argv[2]) || cases[i].kind > (is_virtual ? VIRTUAL : EVERYWHERE))
+      continue;
     int exit = run_with_time_limit(cases[i].run);
     if (exit != 0) dprintf(2, "%s ended with %d\n", cases[i].name, exit);
     passed += exit == 0;

@@ -1,4 +1,7 @@
-/* The calls that only disk faults act on. disks.lockstep.test.ts also runs them on a disk that can lose power. */
+/*
+ * The calls that only disk faults act on. disks.lockstep.test.ts also runs them on a disk that can
+ * lose power.
+ */
 #include "cases.h"
 
 static long size_of(const char *path) {

@@ -60,7 +60,9 @@ static void *outlive_main_thread(void *unused) {
 
 CASE(a_thread_outlives_the_main_thread) {
   pipe(ends);
-  EQUAL(reap(CHILD(main_thread = pthread_self(); start_thread(outlive_main_thread); pthread_exit(NULL))), 5);
+  EQUAL(reap(CHILD(main_thread = pthread_self(); start_thread(outlive_main_thread);
+                   pthread_exit(NULL))),
+        5);
 }
 
 static void *exit_later(void *unused) {

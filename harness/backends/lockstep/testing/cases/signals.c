@@ -46,7 +46,8 @@ CASE(sigsuspend_and_sigtimedwait_wait_for_a_blocked_signal) {
   sigemptyset(&none);
   catch_signal(SIGUSR1, 0);
   TAKES(BRIEF, EQUAL(SYS(rt_sigtimedwait, &set, NULL, BRIEF_TIMESPEC, 8L), -EAGAIN));
-  TAKES(BRIEF, LATER(kill(getppid(), SIGUSR1)); EQUAL(SYS(rt_sigtimedwait, &set, NULL, NULL, 8L), SIGUSR1));
+  TAKES(BRIEF, LATER(kill(getppid(), SIGUSR1));
+        EQUAL(SYS(rt_sigtimedwait, &set, NULL, NULL, 8L), SIGUSR1));
   EQUAL(caught, 0);
   TAKES(BRIEF, LATER(kill(getppid(), SIGUSR1)); EQUAL(SYS(rt_sigsuspend, &none, 8L), -EINTR));
   EQUAL(caught, 1);

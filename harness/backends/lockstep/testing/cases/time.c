@@ -11,7 +11,8 @@ CASE(the_system_calls_agree_with_the_vdso) {
   EQUAL(SYS(clock_gettime, CLOCK_REALTIME, &precise), 0);
   EQUAL(SYS(gettimeofday, &coarse, NULL), 0);
   long seconds = SYS(time, &stored), after = read_ns(CLOCK_REALTIME);
-  long ns = precise.tv_sec * SECOND + precise.tv_nsec, us = coarse.tv_sec * 1000000 + coarse.tv_usec;
+  long ns = precise.tv_sec * SECOND + precise.tv_nsec,
+       us = coarse.tv_sec * 1000000 + coarse.tv_usec;
   CHECK(before <= ns && ns / 1000 <= us && us <= after / 1000);
   CHECK(seconds == stored && seconds >= before / SECOND - 1 && seconds <= after / SECOND);
 }
@@ -20,7 +21,9 @@ CASE(a_sleep_lasts_as_long_as_asked) {
   TAKES(BRIEF, EQUAL(SYS(nanosleep, BRIEF_TIMESPEC, NULL), 0));
   TAKES(BRIEF, EQUAL(SYS(clock_nanosleep, CLOCK_MONOTONIC, 0, BRIEF_TIMESPEC, NULL), 0));
   TAKES(BRIEF, long end = read_ns(CLOCK_REALTIME) + BRIEF * MS;
-        EQUAL(clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &(struct timespec){end / SECOND, end % SECOND}, NULL), 0));
+        EQUAL(clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME,
+                              &(struct timespec){end / SECOND, end % SECOND}, NULL),
+              0));
 }
 
 CASE(an_interrupted_sleep_reports_the_time_that_is_left) {

@@ -52,7 +52,8 @@ static void start_timer(struct sigevent event) {
 static void exit_with(union sigval value) { _exit(value.sival_int); }
 
 CASE(a_posix_timer_starts_a_thread) {
-  struct sigevent event = {.sigev_notify = SIGEV_THREAD, .sigev_notify_function = exit_with, .sigev_value = {7}};
+  struct sigevent event = {
+      .sigev_notify = SIGEV_THREAD, .sigev_notify_function = exit_with, .sigev_value = {7}};
   EQUAL(reap(CHILD(start_timer(event); pause())), 7);
 }
 
@@ -66,7 +67,8 @@ CASE(a_timerfd_becomes_readable) {
   int fd = SYS(timerfd_create, CLOCK_MONOTONIC, 0), epoll = create_epoll(fd);
   TAKES(BRIEF, EQUAL(SYS(timerfd_settime, fd, 0, &once, NULL), 0); EQUAL(read(fd, &count, 8), 8));
   EQUAL(count, 1);
-  TAKES(BRIEF, timerfd_settime(fd, 0, &once, NULL); EQUAL(epoll_wait(epoll, &(struct epoll_event){0}, 1, -1), 1));
+  TAKES(BRIEF, timerfd_settime(fd, 0, &once, NULL);
+        EQUAL(epoll_wait(epoll, &(struct epoll_event){0}, 1, -1), 1));
 
   /* A new setting clears the expirations. */
   timerfd_settime(fd, 0, &distant, NULL);

@@ -19,7 +19,8 @@ CASE(each_kind_of_read_waits_for_its_bytes) {
   TAKES(BRIEF, write_later(); EQUAL(SYS(readv, ends[0], &vector, 1), 2));
   TAKES(BRIEF, write_later(); EQUAL(SYS(recvfrom, ends[0], text, 8L, 0, NULL, NULL), 2));
   TAKES(BRIEF, write_later(); EQUAL(SYS(recvmsg, ends[0], &message, 0), 2));
-  TAKES(BRIEF, write_later(); EQUAL(SYS(recvmmsg, ends[0], &(struct mmsghdr){message}, 1, 0, NULL), 1));
+  TAKES(BRIEF, write_later();
+        EQUAL(SYS(recvmmsg, ends[0], &(struct mmsghdr){message}, 1, 0, NULL), 1));
   CHECK(!strcmp(text, "ab"));
 }
 
@@ -54,8 +55,8 @@ CASE(accept_waits_for_a_connection) {
   getsockname(server, (void *)&address, &size);
   listen(server, 1);
   for (int flags = 0; flags < 2; flags++)
-    TAKES(BRIEF, LATER(connect(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&address, size));
-          CHECK((flags ? SYS(accept4, server, NULL, NULL, 0) : SYS(accept, server, NULL, NULL)) > 0));
+    TAKES(BRIEF, LATER(connect(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&address, size)); CHECK(
+              (flags ? SYS(accept4, server, NULL, NULL, 0) : SYS(accept, server, NULL, NULL)) > 0));
   unlink("socket");
 }
 
