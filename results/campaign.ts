@@ -38,6 +38,10 @@ const finding = z.object({
   faults: z.array(z.string()).describe('faults of the minimized run'),
   count: count.describe('runs with new seeds that showed it'),
   seeds: z.array(count).describe('the last of these seeds'),
+  failedRuns: z
+    .array(findingPlan)
+    .default([])
+    .describe('the runs of these seeds, without the options of the command line'),
   run: z.string().describe('id of the minimized run in the store'),
   plan: findingPlan,
   givenOptions: z.array(z.string()).describe('options of the plan that came from the command line'),
@@ -53,6 +57,24 @@ const finding = z.object({
 })
 export type CampaignFinding = z.infer<typeof finding>
 
+/** How many workloads and failover times the guide remembers. Older ones may come from another configuration. */
+export const GUIDE_MEMORY_LENGTH = 100
+/** No run lasts this long, s. Much larger numbers would overflow in the times of a schedule. */
+const MAX_FAILOVER_S = 1e9
+
+const guideMemory = z.object({
+  counts: z
+    .object({ runs: count, turns: count, scenarios: count })
+    .describe('these decide which kind of run and which scenario come next'),
+  surveyed: z.array(z.string()).describe('the faults that the first runs have tried'),
+  workloads: z.array(z.string()).max(GUIDE_MEMORY_LENGTH).describe('workloads of the last runs'),
+  failoversS: z
+    .array(z.number().max(MAX_FAILOVER_S))
+    .max(GUIDE_MEMORY_LENGTH)
+    .describe('the last failover times'),
+})
+export type GuideMemory = z.infer<typeof guideMemory>
+
 export const campaignRecord = z.object({
   version: z.literal(1),
   name: z.string(),
@@ -61,16 +83,14 @@ export const campaignRecord = z.object({
   isRunning: z.boolean(),
   tookMs: count.describe('of all sessions together'),
   nextSeed: count,
+  guide: guideMemory
+    .exactOptional()
+    .describe('where the choice of runs continues; absent in the simulation'),
   outcomes: z.object({ valid: count, violation: count, unknown: count, error: count }),
   repeats: count.describe('further runs that repeated a finding or its seeds'),
   runsAnHour: z.number().describe('during the last minutes'),
   situations: z.array(z.string()).describe('combinations of a fault and a message type or outcome'),
   timeline: z.array(z.object({ s: z.number(), runs: count, situations: count, findings: count })),
-  traits: z
-    .record(z.string(), z.object({ runs: count, gain: z.number() }))
-    .describe(
-      'for each trait of a run, such as a pair of faults: how often it was tried, and what that found',
-    ),
   trying: z.array(z.string()).describe('the runs in progress'),
   queue: z.string().exactOptional().describe('address, without the password'),
   workers: z.array(workerState),

@@ -3,7 +3,7 @@ import chalk from 'chalk'
 import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
-import { createGuidedChooser, createSeedOrderChooser } from '../search/hunt/choosers.ts'
+import { createSeedOrderChooser } from '../search/hunt/choosers.ts'
 import { describeCounts, describeCoverage } from '../search/hunt/coverage.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
 import { type HuntResult, runHunt } from '../search/hunt/hunt.ts'
@@ -47,8 +47,8 @@ export const executeHunt = async (
     const hunted = await runHunt({
       ...opened,
       chooser: seeds
-        ? createSeedOrderChooser(hunt, seeds.first, catalog)
-        : createGuidedChooser(hunt, seed, catalog, request.parameters.timeLimitS === undefined),
+        ? createSeedOrderChooser(hunt, { nextSeed: seeds.first }, catalog)
+        : opened.createChooser({ nextSeed: seed }),
       until: request.all ? 'end' : 'violation',
       expect,
       onProgress: (coverage) => {

@@ -1,4 +1,4 @@
-/** Shared by `hunt` and `campaign`: plans the search, opens its executor and sets up the minimizer. */
+/** Shared by `hunt` and `campaign`: plans the search, opens its executor and sets up the chooser and the minimizer. */
 
 import { resolve } from 'node:path'
 import { defined } from '../../results/defined.ts'
@@ -10,8 +10,9 @@ import { resolveFileNames } from '../run/own-files.ts'
 import { resolveWorkloadName } from '../run/plan.ts'
 import { findScheduleSource } from '../run/request.ts'
 import { hideOptions } from '../run/secret-options.ts'
+import { type ChooserState, createGuidedChooser } from '../search/hunt/choosers.ts'
 import { drawRun, generateSmallerRuns, type Hunt } from '../search/hunt/draw.ts'
-import type { SearchOptions } from '../search/hunt/search.ts'
+import type { RunChooser, SearchOptions } from '../search/hunt/search.ts'
 import type { SearchEffort } from '../search/minimize/finding.ts'
 import { type MinimizedFinding, minimize } from '../search/minimize/minimize.ts'
 import type { Violation } from '../search/minimize/violation.ts'
@@ -26,6 +27,7 @@ export interface OpenedHunt extends SearchOptions, Executors {
   readonly store: string
   /** The time limit for minimizing, ms. */
   readonly shrinkMs: number
+  createChooser(state: ChooserState): RunChooser
   minimize(violation: Violation, effort: SearchEffort, limitMs: number): Promise<MinimizedFinding>
 }
 
@@ -74,6 +76,8 @@ export const withHunt = async <T>(
       maxRuns: maxRuns ?? Infinity,
       budgetMs: allMs - (monotonicMs() - begun),
       shrinkMs: request.shrinkMs ?? backend.hunt.shrinkMs,
+      createChooser: (state) =>
+        createGuidedChooser(hunt, state, catalog, request.parameters.timeLimitS === undefined),
       minimize: (violation, effort, limitMs) =>
         minimize(violation, {
           executor: backend.isInMemory ? execution.local : execution.executor,

@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import { campaignRecord } from '../campaign.ts'
 import { ciRecord } from '../ci/record.ts'
-import { huntRecord } from '../finding.ts'
+import { findingPlan, huntRecord } from '../finding.ts'
 import { branchesRecord } from '../machine.ts'
 import { outcomes } from '../outcome.ts'
 import { runRecord } from '../run.ts'
@@ -26,6 +26,7 @@ export const sharedSchemas = {
   verdict: verdictRecord,
   reason: reasonSchema,
   run: runRecord,
+  plan: findingPlan,
   row: runRow,
   numbers: runStatsSchema,
 } as const

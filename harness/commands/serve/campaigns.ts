@@ -7,13 +7,10 @@ import {
 import { catchMessages } from '../../base/errors.ts'
 import { countRuns, isCampaignRunning } from '../../search/campaign/record.ts'
 
-export interface CampaignOverview
-  extends Omit<CampaignRecord, 'traits' | 'situations' | 'findings'> {
+export interface CampaignOverview extends Omit<CampaignRecord, 'situations' | 'findings'> {
   readonly runs: number
   readonly situations: number
-  /** The run traits (such as a workload or a pair of faults) that found the most per run, best first. */
-  readonly favoured: readonly { readonly trait: string; readonly runs: number }[]
-  readonly findings: readonly (Omit<CampaignRecord['findings'][0], 'plan'> & {
+  readonly findings: readonly (Omit<CampaignRecord['findings'][0], 'plan' | 'failedRuns'> & {
     readonly summary: string
   })[]
 }
@@ -26,12 +23,8 @@ export interface CampaignsResponse {
   readonly hasDashboard: boolean
 }
 
-const FAVOURED = 8
-/** A trait is listed only after this many runs, because with fewer it may just have been lucky. */
-const MIN_RUNS = 5
-
 const showCampaign = (record: CampaignRecord): CampaignOverview => {
-  const { traits, situations, findings, ...rest } = record
+  const { situations, findings, ...rest } = record
   const isRunning = isCampaignRunning(record)
   return {
     ...rest,
@@ -39,12 +32,10 @@ const showCampaign = (record: CampaignRecord): CampaignOverview => {
     runs: countRuns(record),
     situations: situations.length,
     ...(!isRunning && { trying: [], workers: [] }),
-    favoured: Object.entries(traits)
-      .filter(([, { runs, gain }]) => runs >= MIN_RUNS && gain > 0)
-      .sort(([, a], [, b]) => b.gain / b.runs - a.gain / a.runs)
-      .slice(0, FAVOURED)
-      .map(([trait, { runs }]) => ({ trait, runs })),
-    findings: findings.map(({ plan, ...one }) => ({ ...one, summary: plan.violates.summary })),
+    findings: findings.map(({ plan, failedRuns: _, ...one }) => ({
+      ...one,
+      summary: plan.violates.summary,
+    })),
   }
 }
 

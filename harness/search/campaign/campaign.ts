@@ -1,7 +1,7 @@
 /**
- * A campaign is a hunt that continues after a violation and saves its state between sessions. It first runs the seeds that
- * failed in earlier sessions. Then it runs new seeds (`../hunt/seed-chooser.ts`), and between them it repeats its
- * findings, to measure how often they occur and to notice when they are fixed (`findings.ts`).
+ * A campaign is a hunt that continues after a violation and saves its state between sessions. It first retries the runs that
+ * failed in earlier sessions. Then it gets new runs from the chooser of hunts (`../hunt/choosers.ts`), and between them it
+ * repeats its findings, to measure how often they occur and to notice when they are fixed (`findings.ts`).
  */
 import {
   CAMPAIGN_FILE,
@@ -22,13 +22,19 @@ import type { CombinedConclusion } from '../../judge/conclusions.ts'
 import { planRun } from '../../run/plan.ts'
 import { findingToRequest } from '../../run/request.ts'
 import { listExternalCode, listTextOptions, requireTrust } from '../../run/trust.ts'
+import type { ChooserState } from '../hunt/choosers.ts'
 import { drawRun, type Hunt } from '../hunt/draw.ts'
 import { type RunChooser, Search, type SearchOptions } from '../hunt/search.ts'
-import { listTraits, SeedChooser } from '../hunt/seed-chooser.ts'
-import type { Finding, SearchEffort } from '../minimize/finding.ts'
+import { type Finding, makeFinding, type SearchEffort } from '../minimize/finding.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
 import { FindingTracker } from './findings.ts'
-import { addTimelinePoint, countRuns, describeProgress, measureRunsPerHour } from './record.ts'
+import {
+  addSituations,
+  addTimelinePoint,
+  countRuns,
+  describeProgress,
+  measureRunsPerHour,
+} from './record.ts'
 
 export interface CampaignOptions extends SearchOptions {
   /** The campaign's saved state. The campaign modifies this object as it runs. */
@@ -36,6 +42,7 @@ export interface CampaignOptions extends SearchOptions {
   readonly folder: string
   readonly hunt: Hunt
   readonly catalog: Catalog
+  readonly createChooser: (state: ChooserState) => RunChooser
   /** Minimizes a violation for at most `limitMs`, and stores the smallest run. */
   readonly minimize: (
     violation: Violation,
@@ -57,7 +64,6 @@ const SAVES_PER_PROGRESS_LINE = 10
 export class Campaign {
   private readonly findings: FindingTracker
   private readonly search: Search
-  private readonly seeds: SeedChooser
   private readonly earlier: Pick<CampaignRecord, 'outcomes' | 'repeats' | 'tookMs'>
   private readonly oldSeeds: { readonly finding: CampaignFinding; readonly seed: number }[]
   /** Descriptions of the work in progress. */
@@ -70,11 +76,10 @@ export class Campaign {
   private saveFailure: string | undefined
 
   constructor(private readonly options: CampaignOptions) {
-    const { record, hunt, catalog, printLine } = options
+    const { record, catalog, printLine } = options
     this.earlier = { ...record, outcomes: { ...record.outcomes } }
     this.search = new Search(options)
     this.findings = new FindingTracker(record.findings, catalog, printLine)
-    this.seeds = new SeedChooser(record, (seed) => listTraits(drawRun(hunt, seed, catalog)))
     this.oldSeeds = this.findings.open.flatMap((finding) =>
       finding.seeds.map((seed) => ({ finding, seed })),
     )
@@ -90,7 +95,7 @@ export class Campaign {
       if (++saves % SAVES_PER_PROGRESS_LINE === 0) printLine(this.describeSession())
     }, SAVE_MS)
     try {
-      await this.search.run(this.chooseNewSeeds(), {
+      await this.search.run(this.chooseNewRuns(), {
         start: (hasRunsLeft) => this.startRepetition(hasRunsLeft),
         // With a queue, keep starting runs while violations wait to be minimized. Without a queue, the minimizer needs this
         // machine's cores, so new runs wait.
@@ -116,21 +121,33 @@ export class Campaign {
     return describeProgress(this.options.record, this.earlier)
   }
 
-  private chooseNewSeeds(): RunChooser {
-    const { record, hunt, catalog } = this.options
+  private chooseNewRuns(): RunChooser {
+    const { record, createChooser } = this.options
+    const chooser = createChooser(record)
     return {
       next: () => {
-        const run = drawRun(hunt, this.seeds.choose().seed, catalog)
+        const run = chooser.next()
         this.trying.set(run, `seed ${run.seed}: ${describeRun(run)}`)
         return run
       },
       learn: async (run, result) => {
         record.outcomes[result.verdict.outcome as keyof CampaignRecord['outcomes']]++
+        addSituations(record, result.activity?.situations ?? [])
+        await chooser.learn(run, result)
         const finding = await this.classify(result).finally(() => this.trying.delete(run))
-        if (finding) this.findings.count(finding, run.seed)
-        this.seeds.learn(listTraits(run), result.activity?.situations ?? [], finding?.count ?? 0)
+        if (finding) this.count(finding, result)
       },
     }
+  }
+
+  /** Counts a run that shows a finding. Its plan omits the options of the command line, because the next session has its own. */
+  private count(finding: CampaignFinding, result: RunResult): void {
+    const { run, anomaly } = findViolation(result)!
+    const drawn = Object.entries(run.options).filter(
+      ([name]) => !Object.hasOwn(this.options.hunt.options, name),
+    )
+    const plan = makeFinding(run, anomaly, result.verdict)
+    this.findings.count(finding, { ...plan, options: Object.fromEntries(drawn) })
   }
 
   private startRepetition(hasRunsLeft: boolean): Promise<void> | undefined {
@@ -147,13 +164,25 @@ export class Campaign {
   }
 
   private async runSeedAgain(finding: CampaignFinding, seed: number): Promise<void> {
-    const { hunt, catalog } = this.options
-    if (this.findings.isSeen(finding)) return
+    const run = this.findings.isSeen(finding) ? undefined : this.planRetry(finding, seed)
+    if (run === undefined) return
     await this.show(`${finding.id}: seed ${seed} again`, async () => {
-      const cause = await this.classify(await this.runAgain(drawRun(hunt, seed, catalog)))
+      const result = await this.runAgain(run)
+      const cause = await this.classify(result)
       if (cause) this.findings.confirm(cause, `seed ${seed} shows it again`)
-      if (cause?.count === 0) this.findings.count(cause, seed)
+      if (result && cause?.count === 0) this.count(cause, result)
     })
+  }
+
+  /** Plans a run that failed in an earlier session. It comes from the record, so it gets the checks of a minimized run. */
+  private planRetry(finding: CampaignFinding, seed: number): RunRecord | undefined {
+    const { hunt, catalog } = this.options
+    const plan = finding.failedRuns.findLast((one) => one.seed === seed)
+    // Older records have no plans, because their runs followed from the seed alone.
+    if (plan === undefined) return drawRun(hunt, seed, catalog)
+    const id = `${finding.id}: seed ${seed}`
+    const run = this.planRepeat({ ...finding, id, plan, givenOptions: [] })
+    return run && planRun({ ...run, ...defined({ plugIns: hunt.plugIns }), seed }, catalog)
   }
 
   private async repeat(finding: CampaignFinding): Promise<void> {

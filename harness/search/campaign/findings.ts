@@ -12,6 +12,7 @@
  * it fixed after 15 clean ones.
  */
 import type { CampaignFinding } from '../../../results/campaign.ts'
+import type { FindingPlan } from '../../../results/finding.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { countRunsNeeded, describeAbsence, ERROR_RATE } from '../../../results/sequential-test.ts'
 import type { Catalog } from '../../base/catalog.ts'
@@ -24,7 +25,7 @@ import type { Violation } from '../minimize/violation.ts'
  * session.
  */
 const RATE_SAMPLE = { violations: 10, runs: 500 }
-const KEPT_SEEDS = 5
+const KEPT_RUNS = 5
 /**
  * Some findings are so rare that proving a fix would take more than `needed` runs. Such a finding is closed as "gone", not
  * as "fixed", after `runs` clean runs.
@@ -92,7 +93,7 @@ export class FindingTracker {
     if (same?.state === 'open' && this.covers(faults, same.faults)) return same
     const event = same === undefined ? 'found' : same.state === 'open' ? 'simplified' : 'reopened'
     const finding = Object.assign(
-      same ?? { id: `F${this.all.length + 1}`, count: 0, seeds: [], history: [] },
+      same ?? { id: `F${this.all.length + 1}`, count: 0, seeds: [], failedRuns: [], history: [] },
       { anomalies, faults, plan, run: run.id, givenOptions: [...givenOptions] },
       { state: 'open' as const, repeats: { violations: 0, runs: 0 }, says: 'not repeated yet' },
     )
@@ -102,11 +103,12 @@ export class FindingTracker {
     return finding
   }
 
-  /** Records that a new seed reproduced the finding. */
-  count(finding: CampaignFinding, seed: number): void {
+  /** Records that a new run reproduced the finding, and keeps its plan for the next session. */
+  count(finding: CampaignFinding, plan: FindingPlan): void {
     finding.count++
-    finding.seeds = [...finding.seeds, seed].slice(-KEPT_SEEDS)
-    this.confirm(finding, `seed ${seed} shows it`)
+    finding.seeds = [...finding.seeds, plan.seed].slice(-KEPT_RUNS)
+    finding.failedRuns = [...finding.failedRuns, plan].slice(-KEPT_RUNS)
+    this.confirm(finding, `seed ${plan.seed} shows it`)
   }
 
   /** Records that the finding still occurs. */

@@ -6,6 +6,7 @@ import { parameterNames, toOptionName } from '../../../results/run-parameters.ts
 import { wallTime } from '../../base/clock.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { RunInputs } from '../../executor/queue/inputs.ts'
+import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
 import type { Hunt } from '../hunt/draw.ts'
 import { describeOutcomes } from '../hunt/search.ts'
 
@@ -62,7 +63,6 @@ export const openCampaignRecord = (
       runsAnHour: 0,
       situations: [],
       timeline: [],
-      traits: {},
       trying: [],
       workers: [],
       findings: [],
@@ -93,6 +93,16 @@ export const openCampaignRecord = (
 /** Counts the runs with new seeds; repetitions are not included. */
 export const countRuns = ({ outcomes }: Pick<CampaignRecord, 'outcomes'>): number =>
   Object.values(outcomes).reduce((sum, count) => sum + count, 0)
+
+/** Adds the situations of a run. Each fault counts separately, because nearly every run has a new combination of faults. */
+export const addSituations = (record: CampaignRecord, situations: readonly string[]): void => {
+  const added = situations.flatMap((situation) => {
+    const faults = parseActiveFaults(situation)
+    const kind = parseMessageKind(situation)
+    return (faults.length === 0 ? ['no fault'] : faults).map((fault) => `${fault}: ${kind}`)
+  })
+  record.situations = [...new Set([...record.situations, ...added])]
+}
 
 const MAX_POINTS = 400
 

@@ -12,7 +12,7 @@ const SHORTEST_S = 0.5
 const MAX_FACTOR = 5
 
 export class FailoverTime {
-  private readonly measuredS: number[] = []
+  readonly measuredS: number[] = []
 
   add(failoversS: readonly number[]): void {
     this.measuredS.push(...failoversS)

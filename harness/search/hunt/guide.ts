@@ -1,5 +1,6 @@
 /**
- * Chooses the runs of a hunt of a real system or a program. Each run takes many seconds, so luck is not enough:
+ * Chooses the runs of a hunt or campaign of a real system or a program. Each run takes many seconds, so luck is
+ * not enough:
  *
  * - The first runs try each fault once (`survey.ts`), and take turns with scenarios and with random runs.
  * - Each run gets the workload and the options that have been tried least (`variety.ts`).
@@ -9,6 +10,7 @@
  *   warning or a leader change that had not been seen under that combination of faults.
  * - Faults get longer if the system is slow to fail over (`failover.ts`).
  */
+import { GUIDE_MEMORY_LENGTH, type GuideMemory } from '../../../results/campaign.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { testsProgram } from '../../../results/user-system.ts'
@@ -53,6 +55,7 @@ export class CoverageGuide {
   /** The default workload comes first. */
   private readonly workloads: readonly string[]
   private readonly counts = { runs: 0, turns: 0, scenarios: 0 }
+  private readonly plannedWorkloads: string[] = []
 
   /** @param isTimeLimitOpen whether runs may get longer than `hunt.timeLimitS` */
   constructor(
@@ -66,10 +69,36 @@ export class CoverageGuide {
     this.workloads = [...new Set([first, ...others])]
   }
 
+  /**
+   * What a later session needs in order to go on, and not to start with the same survey, scenario and workload again. It
+   * contains no runs: those may not suit the next session's configuration, so each session collects its own to vary.
+   */
+  get memory(): GuideMemory {
+    return {
+      counts: { ...this.counts },
+      surveyed: [...this.survey.tried],
+      workloads: this.plannedWorkloads.slice(-GUIDE_MEMORY_LENGTH),
+      failoversS: this.failover.measuredS.slice(-GUIDE_MEMORY_LENGTH),
+    }
+  }
+
+  /**
+   * Continues an earlier session. The survey still tries the faults that this session adds. The memory is untrusted input,
+   * so its names are only compared, and never become part of a run.
+   */
+  restore({ counts, surveyed, workloads, failoversS }: GuideMemory): void {
+    Object.assign(this.counts, counts)
+    for (const fault of surveyed) this.survey.tried.add(fault)
+    for (const workload of workloads) this.variety.add({ workload, options: {} })
+    this.plannedWorkloads.push(...workloads)
+    this.failover.add(failoversS)
+  }
+
   /** Plans the next run. */
   planNext(seed: number): RunRecord {
     const run = this.planRun(seed)
     this.variety.add(run)
+    this.plannedWorkloads.push(run.workload)
     return run
   }
 

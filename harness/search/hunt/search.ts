@@ -18,7 +18,7 @@ import {
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
 import { backends } from '../../run/backends.ts'
 
-/** Plans the runs of a search: `choosers.ts`, `seed-chooser.ts`. */
+/** Plans the runs of a search: see `choosers.ts`. */
 export interface RunChooser {
   next(): RunRecord
   /** Called with the result of each run that `next` has planned. */

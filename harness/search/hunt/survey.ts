@@ -10,7 +10,7 @@ import { isPossible, type ScenarioRequest } from './scenarios.ts'
 const GAP_S = 1.5
 
 export class FaultSurvey {
-  private readonly tried = new Set<string>()
+  readonly tried = new Set<string>()
   /** Whether every fault has been planned. */
   isOver = false
 

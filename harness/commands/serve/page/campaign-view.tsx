@@ -31,7 +31,7 @@ interface CampaignProps {
 const showTime = (iso: string): string => `${iso.slice(0, 19).replace('T', ' ')} UTC`
 
 const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
-  const { name, isRunning, outcomes, findings, workers, trying, favoured, queue } = campaign
+  const { name, isRunning, outcomes, findings, workers, trying, queue } = campaign
   const configuration = Object.entries(campaign.configuration).map((pair) => pair.join(' '))
   return (
     <section class="campaign" aria-label={`campaign ${name}`}>
@@ -89,15 +89,6 @@ const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
           <LineList class="trying" texts={trying} />
         </>
       ) : null}
-      {favoured.length === 0 ? null : (
-        <>
-          <h2>What the runs that found most had in common, best first</h2>
-          <LineList
-            class="favoured"
-            texts={favoured.map(({ trait, runs }) => `${trait}: tried in ${runs} runs`)}
-          />
-        </>
-      )}
     </section>
   )
 }

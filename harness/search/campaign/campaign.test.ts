@@ -1,0 +1,164 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { CAMPAIGN_FILE, type CampaignRecord, readCampaign } from '../../../results/campaign.ts'
+import { findingSpec } from '../../../results/finding.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import { loadCatalog } from '../../base/catalog.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import { abilities } from '../../plugin/capabilities/abilities.ts'
+import { type ChooserState, createGuidedChooser } from '../hunt/choosers.ts'
+import { drawRun, type Hunt } from '../hunt/draw.ts'
+import { type Finding, makeFinding } from '../minimize/finding.ts'
+import { Campaign } from './campaign.ts'
+import { openCampaignRecord } from './record.ts'
+
+const catalog = await loadCatalog()
+const etcd: Hunt = {
+  system: 'etcd',
+  cluster: 'docker',
+  options: {},
+  timeLimitS: 20,
+  abilities: Object.keys(abilities),
+}
+
+let folder: string
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'schism-campaign-'))
+})
+afterEach(() => rmSync(folder, { recursive: true }))
+
+const FAILOVER_S = 5
+
+/** Only the stale-leader scenario makes clients idle. */
+const isStaleLeader = ({ schedule }: RunRecord): boolean =>
+  schedule.episodes.some(({ idleClients }) => idleClients !== undefined)
+
+/** A stub of a result, with only the fields that a campaign reads. */
+const makeResult = (run: RunRecord, isViolation: boolean) =>
+  ({
+    run,
+    verdict: {
+      outcome: isViolation ? 'violation' : 'valid',
+      reasons: [],
+      anomalies: isViolation ? [{ checker: 'linearizable', type: 'stale-read', summary: '' }] : [],
+    },
+    activity: {
+      faults: {},
+      situations: ['kill+pause: fail', 'kill: fail'],
+      reactions: { failoversS: [FAILOVER_S], phrases: {} },
+    },
+    executed: {},
+    tookMs: 1,
+  }) as unknown as RunResult
+
+/** Runs one session of the campaign in `folder`, without containers. Returns the runs that the executor got. */
+const runSession = async (
+  maxRuns: number,
+  { hunt = etcd, violates = (_: RunRecord): boolean => false, warn = (_: string): void => {} } = {},
+): Promise<RunRecord[]> => {
+  const runs: RunRecord[] = []
+  await new Campaign({
+    record: openCampaignRecord(folder, 'etcd', {}, warn),
+    folder,
+    hunt,
+    cluster: hunt.cluster,
+    catalog,
+    createChooser: (state) => createGuidedChooser(hunt, state, catalog, true),
+    executor: {
+      backlog: () => 1,
+      run: async ({ spec }) => {
+        const run = spec as RunRecord
+        runs.push(run)
+        return makeResult(run, violates(run))
+      },
+    },
+    minimize: async ({ run, anomaly, result: { verdict } }) =>
+      ({ run, verdict, plan: makeFinding(run, anomaly, verdict) }) as Finding,
+    maxRuns,
+    budgetMs: Infinity,
+    shrinkMs: 1,
+    printLine: () => {},
+    warn,
+    signal: new AbortController().signal,
+  }).run()
+  return runs
+}
+
+const editRecord = (edit: (record: CampaignRecord) => void): void => {
+  const path = join(folder, CAMPAIGN_FILE)
+  const record = JSON.parse(readFileSync(path, 'utf8'))
+  edit(record)
+  writeFileSync(path, JSON.stringify(record))
+}
+
+const toSpec = (run: RunRecord) => findingSpec.parse(run)
+
+test('a campaign of etcd plays the runs of a hunt, the stale-leader scenario among them', async () => {
+  const runs = await runSession(12)
+  const chooser = createGuidedChooser(etcd, { nextSeed: 1 }, catalog, true)
+  for (const run of runs) {
+    const hunted = chooser.next()
+    expect(toSpec(run)).toEqual(toSpec(hunted))
+    await chooser.learn(hunted, makeResult(hunted, false))
+  }
+  const { episodes } = runs.find(isStaleLeader)!.schedule
+  const pause = episodes.find(({ fault }) => fault === 'pause')!
+  expect(pause.plan).toEqual({ targets: 'primary' })
+  expect(pause.for).toBeGreaterThan(FAILOVER_S)
+  expect(readCampaign(folder)!.situations).toEqual(['kill: fail', 'pause: fail'])
+})
+
+test('sessions of one run each get the workloads and faults of one long session', async () => {
+  const short: RunRecord[] = []
+  for (let session = 0; session < 9; session++) short.push(...(await runSession(1)))
+  rmSync(join(folder, CAMPAIGN_FILE))
+  const summarize = ({ seed, workload, schedule }: RunRecord) => ({ seed, workload, schedule })
+  expect(short.map(summarize)).toEqual((await runSession(9)).map(summarize))
+})
+
+test('a later session surveys only the faults that it adds', () => {
+  const state: ChooserState = { nextSeed: 1 }
+  const planFaults = (faults: string[], runs: number) => {
+    const chooser = createGuidedChooser({ ...etcd, faults }, state, catalog)
+    return Array.from({ length: runs }, () => chooser.next().faults)
+  }
+  planFaults(['kill', 'pause'], 6)
+  expect(planFaults(['kill', 'pause', 'partition'], 1)).toEqual([['partition']])
+})
+
+test('a session first retries a run that failed, with its own command-line options', async () => {
+  const hunt = { ...etcd, options: { 'compaction-batch': '7' } }
+  const failed = (await runSession(3, { hunt, violates: isStaleLeader })).find(isStaleLeader)!
+  const [retried] = await runSession(0)
+  const options = { ...failed.options, 'compaction-batch': '1000' }
+  expect(toSpec(retried!)).toEqual({ ...toSpec(failed), options })
+})
+
+test('a record cannot make a retry run an image, a plug-in or statements', async () => {
+  await runSession(3, { violates: isStaleLeader })
+  editRecord(({ findings: [finding] }) => {
+    const plan = finding!.failedRuns[0]!
+    finding!.seeds = [101, 102]
+    finding!.failedRuns = [
+      { ...plan, seed: 101, image: 'evil', plugIns: ['evil.ts'], userSystem: 'evil.ts' },
+      { ...plan, seed: 102, workload: 'commands' },
+    ]
+  })
+  const warnings: string[] = []
+  const runs = await runSession(0, { warn: (line) => void warnings.push(line) })
+  expect(runs[0]!.seed).toBe(101)
+  expect(JSON.stringify(runs)).not.toMatch(/evil|"commands"/)
+  expect(warnings).toEqual([expect.stringMatching(/^F1: seed 102 .* names code that you have not/)])
+})
+
+test('a record with traits and without plans opens, and its seeds are retried', async () => {
+  await runSession(3, { violates: isStaleLeader })
+  editRecord((record) => {
+    Object.assign(record, { guide: undefined, traits: { '3 nodes': { runs: 3, gain: 1 } } })
+    Object.assign(record.findings[0]!, { seeds: [77], failedRuns: undefined })
+  })
+  const [retried] = await runSession(1)
+  expect(toSpec(retried!)).toEqual(toSpec(drawRun(etcd, 77, catalog)))
+})
