@@ -12,8 +12,8 @@ const ACTIONS: Record<BreakpointAction, number> = { crash: 1, 'power-failure': 2
 const CALLS: Record<BreakpointCall, number> = { any: 0, write: 1, fsync: 2, send: 3 }
 
 /**
- * The nodes also need `LockstepDisks`, which tells the supervisor their data folders. A job that crashes at a breakpoint gets
- * `JobListener.onCrash`.
+ * The nodes also need `LockstepDisks`, which tells the supervisor their data folders. A process tree that crashes at a breakpoint gets
+ * `TreeListener.onCrash`.
  * @param random decides what each power failure loses
  */
 export const createLockstepBreakpoints = (nodes: SupervisedNodes, random: Random): Breakpoints => {

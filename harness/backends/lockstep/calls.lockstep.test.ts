@@ -20,9 +20,9 @@ test('each call in the table of the supervisor has a case', () => {
 describe.each(subjects)('the cases in %s', (subject) => {
   test.each([
     ['a program', false],
-    ['a server on a machine', true],
-  ])('hold for %s under the supervisor', async (_, hasMachine) => {
-    const result = await runCases(['virtual', subject], { hasMachine })
+    ['a server in a jail', true],
+  ])('hold for %s under the supervisor', async (_, hasJail) => {
+    const result = await runCases(['virtual', subject], { hasJail })
     expect(result).toMatchObject({ errors: '', stuck: undefined, exit: 0 })
   })
 
@@ -34,7 +34,7 @@ describe.each(subjects)('the cases in %s', (subject) => {
     })
 })
 
-describe('the supervisor gives up, and says why, on a job that would', () => {
+describe('the supervisor gives up, and says why, on a process tree that would', () => {
   test.each([
     ['spin', /^computed for 0.2 s without a system call/],
     ['poll_for_file', /^computed or used files for 0.6 s while less than 0.1 s of virtual time/],
@@ -48,12 +48,12 @@ describe('the supervisor gives up, and says why, on a job that would', () => {
     ['stop_with_sigtstp', /^uses job control/],
     ['turn_clock_back', /^has overwritten the memory that holds the virtual clock/],
     ['change_wall_clock', /^has overwritten the memory that holds the virtual clock/],
-  ])('%s', async (job, reason) => {
-    // On a busy host, a short limit could also catch the other jobs.
-    const spinLimitMs = ['spin', 'poll_for_file', 'open_fifo_without_writer'].includes(job)
+  ])('%s', async (name, reason) => {
+    // On a busy host, a short limit could also catch the other process trees.
+    const spinLimitMs = ['spin', 'poll_for_file', 'open_fifo_without_writer'].includes(name)
       ? 200
       : 10_000
-    const { stuck, exit, ns } = await runCases(['job', job], { spinLimitMs })
+    const { stuck, exit, ns } = await runCases(['solo', name], { spinLimitMs })
     expect(stuck).toMatch(reason)
     expect(exit).toBe('SIGKILL')
     expect(ns).toBeGreaterThan(0)
@@ -62,8 +62,8 @@ describe('the supervisor gives up, and says why, on a job that would', () => {
 
 test.each(['send_multicast', 'send_broadcast', 'connect_to_broadcast', 'join_group', 'send_batch'])(
   'the supervisor gives up on a server that would %s',
-  async (job) => {
-    const { stuck, errors } = await runCases(['job', job], { hasMachine: true })
+  async (name) => {
+    const { stuck, errors } = await runCases(['solo', name], { hasJail: true })
     expect(stuck).toMatch(/^uses UDP multicast or broadcast/)
     expect(errors).toBe('')
   },
@@ -78,11 +78,11 @@ test('the cases in files.c also hold on the disk of the host, which may reuse in
   expect(await runCases(['virtual', 'files.c'], { mounts })).toMatchObject({ errors: '', exit: 0 })
 })
 
-test('a server on a machine can become any user', async () => {
-  const result = await runCases(['job', 'change_user'], { hasMachine: true })
+test('a server in a jail can become any user', async () => {
+  const result = await runCases(['solo', 'change_user'], { hasJail: true })
   expect(result).toMatchObject({ errors: '', exit: 0 })
 })
 
-test('a job cannot change the code with which all jobs read the clock', async () => {
-  expect(await runCases(['job', 'overwrite_vdso'])).toMatchObject({ exit: 'SIGSEGV' })
+test('a process tree cannot change the code with which all process trees read the clock', async () => {
+  expect(await runCases(['solo', 'overwrite_vdso'])).toMatchObject({ exit: 'SIGSEGV' })
 })

@@ -88,7 +88,7 @@ describe('a power failure', () => {
 
   test('can undo each call that changes a file or its name', async () => {
     const change =
-      'for n in 1 2 3 4 5 6; do echo old$n >$n; done; sync; /cases job change_files_by_each_call'
+      'for n in 1 2 3 4 5 6; do echo old$n >$n; done; sync; /cases solo change_files_by_each_call'
     const outcomes = await listOutcomes(change, "grep -a '' * | tr '\\n\\0' ' _'", 6)
     expect(outcomes).toContain('1:old1 2:old2 3:old3 4:old4 5:old5 6:old6')
     expect(outcomes.length).toBeGreaterThan(1)

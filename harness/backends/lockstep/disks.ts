@@ -23,7 +23,7 @@ export class LockstepDisks implements Disks {
   private readonly errorsEndedAt: number[] = []
 
   /**
-   * Create it before any job has run.
+   * Create it before any process tree has run.
    * @param locateData returns a node's data folder as a path in the sandbox, without symbolic links
    * @param random decides what each power failure loses
    */

@@ -99,43 +99,43 @@ export const lockstepEnvironment = async (
 
 let obstacle: Promise<string | undefined> | undefined
 
-/** Runs a trial job, once per process. Returns why that fails, as a sentence without its subject, or else undefined. */
+/** Runs a trial process tree, once per process. Returns why that fails, as a sentence without its subject, or else undefined. */
 export const whyNoLockstep = (): Promise<string | undefined> => {
   obstacle ??= Promise.resolve(whyNotLinuxOnX64()).then(
     (why) =>
-      why ?? runTrialJob('sandbox').catch((error) => `does not work here (${messageOf(error)})`),
+      why ?? runTrial('sandbox').catch((error) => `does not work here (${messageOf(error)})`),
   )
   return obstacle
 }
 
 let serverObstacle: Promise<string | undefined> | undefined
 
-/** The same for real systems. Their trial job runs on a machine, which needs an overlay mount and more namespaces. */
+/** The same for real systems. Their trial process tree runs in a jail, which needs an overlay mount and more namespaces. */
 export const whyNoLockstepServers = (): Promise<string | undefined> => {
   serverObstacle ??= whyNoLockstep().then(
     (why) =>
       why ??
-      runTrialJob('machine').catch((error) => `cannot run real systems here (${messageOf(error)})`),
+      runTrial('jail').catch((error) => `cannot run real systems here (${messageOf(error)})`),
   )
   return serverObstacle
 }
 
-const runTrialJob = async (place: 'sandbox' | 'machine'): Promise<undefined> => {
+const runTrial = async (place: 'sandbox' | 'jail'): Promise<undefined> => {
   const clock = new Scheduler(seconds(1))
   const executable = await ensureSupervisor()
   const supervisor = await Supervisor.start(clock, { executable, seed: 0 })
   // The supervisor's folder stands in for an image, because both are in the cache.
-  if (place === 'machine') supervisor.createMachine(0, 'trial', { image: dirname(executable) })
+  if (place === 'jail') supervisor.createJail(0, 'trial', { image: dirname(executable) })
   let errors = ''
   const exit = new Promise((onExit) => {
     const onOutput = (_: number, bytes: Buffer) => (errors += bytes)
-    const job = { node: 0, argv: ['/missing'], env: {}, folder: '/' }
-    const onStuck = (reason: string) => (errors += `a job ${reason}`)
-    supervisor.startJob(job, { onOutput, onStuck, onExit })
+    const tree = { node: 0, argv: ['/missing'], env: {}, folder: '/' }
+    const onStuck = (reason: string) => (errors += `a process tree ${reason}`)
+    supervisor.startTree(tree, { onOutput, onStuck, onExit })
   })
-  // The sandbox is empty. So a job that gets as far as `execve` exits with the code of a missing command.
+  // The sandbox is empty. So a process tree that gets as far as `execve` exits with the code of a missing command.
   const code = await clock.run(exit).finally(() => supervisor.close())
-  if (code !== 127) throw new Error(errors.trim() || 'a job cannot be traced')
+  if (code !== 127) throw new Error(errors.trim() || 'a process tree cannot be traced')
 }
 
 /** The line of `schism doctor`. */

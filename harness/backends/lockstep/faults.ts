@@ -29,8 +29,8 @@ export interface SupervisedFaults {
 }
 
 /**
- * Call it before any job has run. The cluster must call `disks.writeBack` when it wipes a node, and must not report the exit
- * that follows `JobListener.onCrash`. Disks and breakpoints are absent unless a fault needs them, because they slow writes down.
+ * Call it before any process tree has run. The cluster must call `disks.writeBack` when it wipes a node, and must not report the exit
+ * that follows `TreeListener.onCrash`. Disks and breakpoints are absent unless a fault needs them, because they slow writes down.
  */
 export const createSupervisedFaults = (
   nodes: SupervisedNodes,

@@ -32,9 +32,9 @@ const readStatus = (pid: number): string => {
 
 const isAlive = (pid: number): boolean => /^State:\s+[^ZX\s]/m.test(readStatus(pid))
 
-const startSecondJob = (supervisor: Supervisor, argv: readonly string[]) => {
+const startSecondTree = (supervisor: Supervisor, argv: readonly string[]) => {
   const seen = { output: '', exit: undefined as unknown }
-  supervisor.startJob(
+  supervisor.startTree(
     { node: 1, argv, env: {}, folder: '/' },
     {
       onOutput: (_, bytes) => (seen.output += bytes),
@@ -49,19 +49,19 @@ describe('a seed', () => {
   test('repeats a race of threads, and other seeds give other orders', async () => {
     const runs = []
     for (const seed of [1, 1, 1, 2, 3])
-      runs.push(await runCases(['job', 'race'], { seed, flags: [] }))
+      runs.push(await runCases(['solo', 'race'], { seed, flags: [] }))
     expect(runs.slice(1, 3)).toEqual([runs[0], runs[0]])
     expect(new Set(runs.map(({ output }) => output)).size).toBe(3)
     expect(new Set(runs.map(({ digest }) => digest)).size).toBe(3)
   })
 
-  const job = ['job', 'print_sources_of_chance']
+  const args = ['solo', 'print_sources_of_chance']
 
   test('fixes random numbers, addresses, file times and /proc', async () => {
     const [first, again, other] = [
-      await runCases(job),
-      await runCases(job),
-      await runCases(job, { seed: 2 }),
+      await runCases(args),
+      await runCases(args),
+      await runCases(args, { seed: 2 }),
     ]
     expect(first).toMatchObject({ exit: 0, errors: '' })
     expect(again).toEqual(first)
@@ -85,17 +85,17 @@ describe('a seed', () => {
     for (const path of [folder, executable]) chmodSync(path, 0o755)
 
     const mounts = [[join(folder, 'cases'), '/cases']] as const
-    expect(await runCases(job, { executable, mounts })).toEqual(await runCases(job))
+    expect(await runCases(args, { executable, mounts })).toEqual(await runCases(args))
   })
 })
 
-describe('a job', () => {
-  test('that calls kill(-1) reaches neither other jobs nor the host', async () => {
+describe('a process tree', () => {
+  test('that calls kill(-1) reaches neither other process trees nor the host', async () => {
     const bystander = execa('sleep', ['100'], { reject: false })
     onTestFinished(() => void bystander.kill())
     let other: { exit: unknown } | undefined
-    const result = await runCases(['job', 'kill_all'], {
-      onStart: (_, supervisor) => (other = startSecondJob(supervisor, ['/bin/sleep', '100'])),
+    const result = await runCases(['solo', 'kill_all'], {
+      onStart: (_, supervisor) => (other = startSecondTree(supervisor, ['/bin/sleep', '100'])),
     })
     expect(result).toMatchObject({ exit: 0, errors: '' })
     expect(other!.exit).toBeUndefined()
@@ -113,19 +113,19 @@ describe('a job', () => {
       echo $(cat /proc/sys/vm/overcommit_memory) >/proc/sys/vm/overcommit_memory
       chmod +r /dev/null /dev/.preload.so
       echo ignored >/dev/null && echo done`
-    const { output, errors } = await runSupervised(['sh', '-c', script], { hasMachine: true })
+    const { output, errors } = await runSupervised(['sh', '-c', script], { hasJail: true })
     expect(errors.match(/Read-only file system|Permission denied/g)).toHaveLength(3)
     expect(output).toBe('done\n')
   })
 
-  test('inherits no descriptor for which another job waits', async () => {
+  test('inherits no descriptor for which another process tree waits', async () => {
     let other: { output: string } | undefined
     await runSupervised(['sh', '-c', 'sleep 2 | cat'], {
       mounts: [[await ensureCases(), '/cases']],
       onStart: (_, supervisor, clock) =>
         clock.after(
           1e9,
-          () => (other = startSecondJob(supervisor, ['/cases', 'job', 'list_descriptors'])),
+          () => (other = startSecondTree(supervisor, ['/cases', 'solo', 'list_descriptors'])),
         ),
     })
     expect(other!.output).toBe('0 1 2 ')
@@ -133,7 +133,7 @@ describe('a job', () => {
 
   test('that floods its log does not fill the memory of the supervisor', async () => {
     let peakKb = 0
-    const { errors } = await runCases(['job', 'flood'], {
+    const { errors } = await runCases(['solo', 'flood'], {
       flags: [],
       onOutput: (_, supervisor) => {
         const status = readStatus(mapHostPids(findOuterPid(supervisor)).get(1)!)
@@ -155,8 +155,8 @@ describe('a job', () => {
 
   test.each(['die_of_sigterm', 'catch_sigterm', 'wait_for_sigterm', 'read_sigterm'])(
     'that gets SIGTERM from outside is given up (%s)',
-    async (job) => {
-      const { stuck } = await runCases(['job', job], {
+    async (tree) => {
+      const { stuck } = await runCases(['solo', tree], {
         onOutput: (pid, supervisor) =>
           process.kill(mapHostPids(findOuterPid(supervisor)).get(Number(pid))!, 'SIGTERM'),
       })
@@ -166,7 +166,7 @@ describe('a job', () => {
 })
 
 describe('no process survives SIGKILL', () => {
-  /** Plays schism: starts a job whose child has left its session and which then spins, so the supervisor reads no input. */
+  /** Plays schism: starts a process tree whose child has left its session and which then spins, so the supervisor reads no input. */
   const argv = [
     '/bin/sh',
     '-c',

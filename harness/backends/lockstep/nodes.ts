@@ -7,7 +7,7 @@ import type { Supervisor } from './supervisor.ts'
 export interface SupervisedNodes {
   readonly supervisor: Supervisor
   readonly clock: Clock
-  /** The jobs of a node must start with the index of its name as their `node`. */
+  /** The process trees of a node must start with the index of its name as their `node`. */
   readonly names: readonly string[]
   readonly processes: Pick<Processes, 'state'>
 }

@@ -124,7 +124,7 @@ class LockstepHost implements ProgramHost {
       text === `cannot run ${argv[0]}: No such file or directory\n`
         ? listener.onStartFailure(explainMissingCommand(this.command))
         : listener.onErrorOutput(text)
-    const job = this.lockstep.supervisor.startJob(
+    const tree = this.lockstep.supervisor.startTree(
       {
         node: this.names.indexOf(node),
         argv,
@@ -152,15 +152,15 @@ class LockstepHost implements ProgramHost {
     let isPaused = false
     const setPaused = (value: boolean): void => {
       isPaused = value
-      job.setPaused(value)
+      tree.setPaused(value)
     }
     return {
       // The real IDs are those of a namespace. Evidence only needs a number that changes with each start.
-      pid: job.id,
-      countUnreadBytes: () => job.backlogBytes,
-      write: (text) => this.clock.after(INPUT_DELAY_NS, () => job.write(Buffer.from(text))),
-      terminate: () => job.signal('SIGTERM'),
-      kill: () => job.signal('SIGKILL'),
+      pid: tree.id,
+      countUnreadBytes: () => tree.backlogBytes,
+      write: (text) => this.clock.after(INPUT_DELAY_NS, () => tree.write(Buffer.from(text))),
+      terminate: () => tree.signal('SIGTERM'),
+      kill: () => tree.signal('SIGKILL'),
       pause: () => setPaused(true),
       resume: () => setPaused(false),
       isPaused: async () => isPaused,

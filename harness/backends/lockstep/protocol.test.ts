@@ -46,9 +46,9 @@ test('messages are the same wherever the pipe splits them', () => {
     const reader = new MessageReader((message) => messages.push(message))
     for (let at = 0; at < bytes.length; at += size) reader.receive(bytes.subarray(at, at + size))
     expect(messages).toEqual([
-      { name: 'output', time: 5, values: { job: 1, fd: 2, bytes: Buffer.from('a\nb') } },
+      { name: 'output', time: 5, values: { tree: 1, fd: 2, bytes: Buffer.from('a\nb') } },
       { name: 'read_link', time: 6, values: { isCut: true, dropped: 7, held: 0 } },
-      { name: 'stuck', time: 7, values: { job: 1, reason: 'ü' } },
+      { name: 'stuck', time: 7, values: { tree: 1, reason: 'ü' } },
     ])
   }
 })

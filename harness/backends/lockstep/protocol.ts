@@ -8,8 +8,8 @@ interface FieldTypes {
   flag: boolean
   /** The index of a node. */
   node: number
-  /** The ID of a job. */
-  job: number
+  /** The ID of a process tree. */
+  tree: number
   text: string
   texts: readonly string[]
   bytes: Buffer
@@ -20,7 +20,7 @@ type Values<F extends Fields> = { readonly [Name in keyof F]: FieldTypes[F[Name]
 
 const NODE = { node: 'node' } as const
 const LINK = { from: 'node', to: 'node' } as const
-const JOB = { job: 'job' } as const
+const TREE = { tree: 'tree' } as const
 
 export const COMMANDS = {
   run: { limit: 'integer' },
@@ -28,15 +28,15 @@ export const COMMANDS = {
   reseed: { seed: 'integer' },
   bind: { source: 'text', target: 'text' },
   start: { id: 'integer', ...NODE, folder: 'text', argv: 'texts', env: 'texts' },
-  input: { ...JOB, bytes: 'bytes' },
-  signal: { ...JOB, signal: 'integer' },
+  input: { ...TREE, bytes: 'bytes' },
+  signal: { ...TREE, signal: 'integer' },
   signal_process: { pid: 'integer', signal: 'integer' },
-  pause: { ...JOB, isPaused: 'flag' },
+  pause: { ...TREE, isPaused: 'flag' },
   release: {},
   set_offset: { ...NODE, offset: 'integer' },
   set_drift: { ...NODE, rate: 'integer' },
   set_strobe: { ...NODE, offset: 'integer', period: 'integer' },
-  create_machine: { ...NODE, hostname: 'text', image: 'text', user: 'integer', group: 'integer' },
+  create_jail: { ...NODE, hostname: 'text', image: 'text', user: 'integer', group: 'integer' },
   mount: { ...NODE, source: 'text', target: 'text' },
   write_file: { ...NODE, path: 'text', mode: 'integer', content: 'bytes' },
   renew_ipc: NODE,
@@ -55,7 +55,7 @@ export const COMMANDS = {
 
 /** The arguments of each question, and its answer. */
 export const QUESTIONS = {
-  list_processes: [JOB, { firstPid: 'integer', isPaused: 'flag', lines: 'text' }],
+  list_processes: [TREE, { firstPid: 'integer', isPaused: 'flag', lines: 'text' }],
   read_clock: [NODE, { offset: 'integer' }],
   read_link: [LINK, { isCut: 'flag', dropped: 'integer', held: 'integer' }],
   echo: [LINK, { roundTrip: 'integer' }],
@@ -74,12 +74,12 @@ export const QUESTIONS = {
 
 export const EVENTS = {
   done: { nextWake: 'integer', steps: 'integer', digest: 'text' },
-  released: { ...JOB, pid: 'integer' },
-  output: { ...JOB, fd: 'integer', bytes: 'bytes' },
-  backlog: { ...JOB, size: 'integer' },
-  stuck: { ...JOB, reason: 'text' },
-  crash: JOB,
-  exit: { ...JOB, code: 'integer' },
+  released: { ...TREE, pid: 'integer' },
+  output: { ...TREE, fd: 'integer', bytes: 'bytes' },
+  backlog: { ...TREE, size: 'integer' },
+  stuck: { ...TREE, reason: 'text' },
+  crash: TREE,
+  exit: { ...TREE, code: 'integer' },
 } as const satisfies Record<string, Fields>
 
 export type Command = keyof typeof COMMANDS

@@ -3,7 +3,7 @@ import { seconds } from '../../base/clock.ts'
 import { findSignalNumber } from './supervisor.ts'
 import { runSupervised } from './testing/supervised.ts'
 
-test('a job sleeps for an hour of virtual time, and its output and exit code come back', async () => {
+test('a process tree sleeps for an hour of virtual time, and its output and exit code come back', async () => {
   const result = await runSupervised([
     'sh',
     '-c',
@@ -30,7 +30,7 @@ print(longest)`
   expect(Number.parseFloat(output)).toBeLessThan(0.015)
 })
 
-test('a job that the supervisor cannot start is given up, unlike one that exits with the same code', async () => {
+test('a process tree that the supervisor cannot start is given up, unlike one that exits with the same code', async () => {
   expect(await runSupervised(['true'], { folder: '/missing' })).toMatchObject({
     stuck: 'could not be started: cannot enter /missing: No such file or directory',
   })

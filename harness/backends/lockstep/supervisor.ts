@@ -1,6 +1,6 @@
 /**
  * Starts the supervisor and speaks its protocol (`protocol.ts`). schism and the supervisor take turns on one virtual
- * clock: schism runs its events for an instant, and then lets the jobs run until its next event or their next output.
+ * clock: schism runs its events for an instant, and then lets the process trees run until its next event or their next output.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { constants } from 'node:os'
@@ -28,35 +28,35 @@ export interface SupervisorOptions {
   readonly seed: number
   /** How much processor time a thread may use without a system call. */
   readonly spinLimitMs?: number
-  /** The file that gets one line for each step: the time, the job, the thread, the call, and the digest so far. */
+  /** The file that gets one line for each step: the time, the process tree, the thread, the call, and the digest so far. */
   readonly traceFile?: string | undefined
 }
 
-export interface JobSpec {
-  /** The index of the node whose clock the job sees. */
+export interface TreeSpec {
+  /** The index of the node whose clock the process tree sees. */
   readonly node: number
   readonly argv: readonly string[]
   readonly env: Readonly<Record<string, string>>
   /** The working folder, as a path in the sandbox. */
   readonly folder: string
-  /** The node that `replay --stop-at` lists the job under, and the folder in the sandbox with that node's files. */
+  /** The node that `replay --stop-at` lists the process tree under, and the folder in the sandbox with that node's files. */
   readonly owner?: { readonly name: string; readonly folder: string }
 }
 
 /** Each method is called at the virtual time of its event. */
-export interface JobListener {
+export interface TreeListener {
   onOutput(fd: 1 | 2, bytes: Buffer): void
-  /** The supervisor cannot run the job, and kills it. @param reason a sentence without its subject */
+  /** The supervisor cannot run the process tree, and kills it. @param reason a sentence without its subject */
   onStuck(reason: string): void
-  /** A breakpoint kills the job, as planned. `onExit` follows. */
+  /** A breakpoint kills the process tree, as planned. `onExit` follows. */
   onCrash?(): void
   onExit(code: number | null, signal: NodeJS.Signals | null): void
 }
 
 /** A running command with all its descendants. */
-export interface SupervisedJob {
+export interface ProcessTree {
   readonly id: number
-  /** The input that does not fit into the job's pipe yet. */
+  /** The input that does not fit into the process tree's pipe yet. */
   readonly backlogBytes: number
   write(bytes: Buffer): void
   signal(name: NodeJS.Signals): void
@@ -64,7 +64,7 @@ export interface SupervisedJob {
 }
 
 const SPIN_LIMIT_MS = 10_000
-/** Where the supervisor mounts the root folder of the jobs. */
+/** Where the supervisor mounts the root folder of the process trees. */
 export const SANDBOX = '/sys'
 /** After an interrupt, a turn of the supervisor may take this long. */
 const PATIENCE_MS = 1000
@@ -89,11 +89,11 @@ export class Supervisor implements Companion {
   steps = 0
   private readonly child: ChildProcessWithoutNullStreams
   private readonly closed: Promise<void>
-  private readonly jobs = new Map<number, { listener: JobListener; backlogBytes: number }>()
+  private readonly trees = new Map<number, { listener: TreeListener; backlogBytes: number }>()
   private readonly questions: ((answer: never) => void)[] = []
-  private startedJobs = 0
-  private readonly owners = new Map<number, NonNullable<JobSpec['owner']>>()
-  private readonly released: { readonly job: number; readonly pid: number }[] = []
+  private startedTrees = 0
+  private readonly owners = new Map<number, NonNullable<TreeSpec['owner']>>()
+  private readonly released: { readonly tree: number; readonly pid: number }[] = []
   private commands: Buffer[] = []
   private errors = ''
   /** The supervisor's clock. It lags behind while all threads sleep, and may be a few µs ahead after a turn. */
@@ -142,14 +142,14 @@ export class Supervisor implements Companion {
     return `/proc/${this.child.pid}/root${SANDBOX}${path}`
   }
 
-  /** Shows a file or folder of the host to the jobs. */
+  /** Shows a file or folder of the host to the process trees. */
   bind(source: string, target: string): void {
     this.send('bind', { source, target })
   }
 
   /** @param image the folder with its files; without one, it has those of the sandbox */
-  createMachine(node: number, hostname: string, { image = '', user = 0, group = 0 } = {}): void {
-    this.send('create_machine', { node, hostname, image, user, group })
+  createJail(node: number, hostname: string, { image = '', user = 0, group = 0 } = {}): void {
+    this.send('create_jail', { node, hostname, image, user, group })
   }
 
   /** Sets how far the wall clock of a node is ahead. */
@@ -162,10 +162,10 @@ export class Supervisor implements Companion {
     this.send('reseed', { seed })
   }
 
-  startJob({ node, argv, env, folder, owner }: JobSpec, listener: JobListener): SupervisedJob {
-    const id = ++this.startedJobs
+  startTree({ node, argv, env, folder, owner }: TreeSpec, listener: TreeListener): ProcessTree {
+    const id = ++this.startedTrees
     const state = { listener, backlogBytes: 0 }
-    this.jobs.set(id, state)
+    this.trees.set(id, state)
     if (owner !== undefined) this.owners.set(id, owner)
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
     this.send('start', { id, node, folder, argv, env: variables })
@@ -174,9 +174,9 @@ export class Supervisor implements Companion {
       get backlogBytes() {
         return state.backlogBytes
       },
-      write: (bytes) => this.send('input', { job: id, bytes }),
-      signal: (name) => this.send('signal', { job: id, signal: findSignalNumber(name) }),
-      setPaused: (isPaused) => this.send('pause', { job: id, isPaused }),
+      write: (bytes) => this.send('input', { tree: id, bytes }),
+      signal: (name) => this.send('signal', { tree: id, signal: findSignalNumber(name) }),
+      setPaused: (isPaused) => this.send('pause', { tree: id, isPaused }),
     }
   }
 
@@ -192,7 +192,7 @@ export class Supervisor implements Companion {
     return ns > this.time && hasWork ? this.run(ns) : undefined
   }
 
-  /** Stops all jobs for good, so that a debugger can attach to them. Returns the nodes that have had a job. */
+  /** Stops all process trees for good, so that a debugger can attach to them. Returns the nodes that have had a process tree. */
   async release(): Promise<readonly StoppedNode[]> {
     this.scheduler.companion = undefined
     this.send('release', {})
@@ -203,7 +203,7 @@ export class Supervisor implements Companion {
       name,
       folder: this.toHostPath(folder),
       pids: this.released
-        .filter(({ job }) => this.owners.get(job)?.name === name)
+        .filter(({ tree }) => this.owners.get(tree)?.name === name)
         .toSorted((a, b) => a.pid - b.pid)
         .flatMap(({ pid }) => hostPids.get(pid) ?? []),
     }))
@@ -222,7 +222,7 @@ export class Supervisor implements Companion {
     void this.closed.then(() => clearInterval(timer))
   }
 
-  /** Kills all jobs and removes the sandbox. Returns what the supervisor has printed, which is nothing if all is well. */
+  /** Kills all process trees and removes the sandbox. Returns what the supervisor has printed, which is nothing if all is well. */
   async close(): Promise<string> {
     this.scheduler.companion = undefined
     // A supervisor that is in the middle of a run does not read its input.
@@ -272,24 +272,24 @@ export class Supervisor implements Companion {
       this.waiter = undefined
     },
     released: (process) => this.released.push(process),
-    backlog: ({ job, size }) => {
-      this.jobs.get(job)!.backlogBytes = size
+    backlog: ({ tree, size }) => {
+      this.trees.get(tree)!.backlogBytes = size
     },
-    output: ({ job, fd, bytes }, time) =>
-      this.notify(job, time, (listener) => listener.onOutput(fd as 1 | 2, bytes)),
-    stuck: ({ job, reason }, time) =>
-      this.notify(job, time, (listener) => listener.onStuck(reason)),
-    crash: ({ job }, time) => this.notify(job, time, (listener) => listener.onCrash?.()),
-    exit: ({ job, code }, time) => {
-      this.notify(job, time, (listener) =>
+    output: ({ tree, fd, bytes }, time) =>
+      this.notify(tree, time, (listener) => listener.onOutput(fd as 1 | 2, bytes)),
+    stuck: ({ tree, reason }, time) =>
+      this.notify(tree, time, (listener) => listener.onStuck(reason)),
+    crash: ({ tree }, time) => this.notify(tree, time, (listener) => listener.onCrash?.()),
+    exit: ({ tree, code }, time) => {
+      this.notify(tree, time, (listener) =>
         listener.onExit(code < 0 ? null : code, nameSignal(-code)),
       )
-      this.jobs.delete(job)
+      this.trees.delete(tree)
     },
   }
 
-  private notify(job: number, time: number, callback: (listener: JobListener) => void): void {
-    const { listener } = this.jobs.get(job)!
+  private notify(tree: number, time: number, callback: (listener: TreeListener) => void): void {
+    const { listener } = this.trees.get(tree)!
     this.at(time, () => callback(listener))
   }
 

@@ -1,4 +1,4 @@
-/** The job that runs a system's clients, with a small program in place of the bundle. */
+/** The process tree that runs a system's clients, with a small program in place of the bundle. */
 import { expect, onTestFinished, test } from 'vitest'
 import { seconds } from '../../../base/clock.ts'
 import { Scheduler } from '../../shared/simulated/scheduler.ts'

@@ -1,4 +1,4 @@
-/** Starts the job that runs a system's clients (`guest.ts`), and stands in for them outside. */
+/** Starts the process that runs a system's clients (`guest.ts`), and stands in for them outside. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { serialize } from 'node:v8'
@@ -54,10 +54,10 @@ export class GuestClients {
     writeFileSync(supervisor.toHostPath(PROGRAM), program.code)
     for (const folder of program.drivers) supervisor.bind(folder, `${DRIVERS}/${basename(folder)}`)
     for (const folder of listHostFolders([process.execPath])) supervisor.bind(folder, folder)
-    supervisor.createMachine(node, 'clients')
+    supervisor.createJail(node, 'clients')
     this.log = new NodeLog(clock)
     const argv = [process.execPath, ...NODE_FLAGS, PROGRAM, JSON.stringify(layout)]
-    const job = supervisor.startJob(
+    const tree = supervisor.startTree(
       { node, argv, env: FIXED_VARIABLES, folder: '/' },
       {
         onOutput: (fd, bytes) => this.receive(fd, bytes),
@@ -69,7 +69,7 @@ export class GuestClients {
       },
     )
     const news: HostMethods['news'] = (latest) => void this.news.set(latest.client, latest)
-    this.rpc = new Rpc({ ...methods, news }, (line) => job.write(Buffer.from(line)))
+    this.rpc = new Rpc({ ...methods, news }, (line) => tree.write(Buffer.from(line)))
   }
 
   /** Returns stand-ins for the clients of a system. */

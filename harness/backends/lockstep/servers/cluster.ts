@@ -17,15 +17,15 @@ import { createSupervisedFaults, type SupervisedFaults } from '../faults.ts'
 import { findSignalNumber } from '../supervisor.ts'
 import { type ClientProgram, GuestClients } from './clients.ts'
 import { toClusterNode } from './guest.ts'
+import { createJail, type Jail, type JailPlan } from './jail.ts'
 import { Links } from './links.ts'
 import { START } from './log.ts'
-import { createMachine, type Machine, type MachinePlan } from './machine.ts'
 import { ServerNode } from './node.ts'
 import { startInOrder } from './start-order.ts'
 
 export interface ClusterPlan {
   /** The system's nodes, followed by its helpers. */
-  readonly machines: readonly MachinePlan[]
+  readonly jails: readonly JailPlan[]
   readonly program: ClientProgram
   readonly seed: number
 }
@@ -54,13 +54,13 @@ class ServerCluster {
   constructor(
     private readonly lockstep: Lockstep,
     private readonly request: ClusterRequest,
-    { machines, program, seed }: ClusterPlan,
+    { jails, program, seed }: ClusterPlan,
   ) {
-    this.all = machines.map(
+    this.all = jails.map(
       (plan) =>
-        new ServerNode(plan, createMachine(lockstep.supervisor, plan, machines), {
+        new ServerNode(plan, createJail(lockstep.supervisor, plan, jails), {
           ...lockstep,
-          onStart: (machine) => this.readAssertions(plan.peer.name, machine),
+          onStart: (jail) => this.readAssertions(plan.peer.name, jail),
           onLine: (line) => {
             for (const listener of this.listeners) listener(line)
           },
@@ -77,14 +77,14 @@ class ServerCluster {
     const layout = { nodes: listPeers(this.nodes), helpers: listPeers(this.helpers) }
     this.clients = new GuestClients(lockstep, program, layout, {
       exec: ({ node, argv }) => findNode(this.all, node).exec(argv),
-      argv: async (node) => findNode(this.all, node).machine.job.argv,
+      argv: async (node) => findNode(this.all, node).jail.tree.argv,
     })
     this.faults = createSupervisedFaults(
       { ...lockstep, processes: this.processes, names: this.nodes.map(({ name }) => name) },
       {
         ...request,
         seed,
-        locateData: (node) => findNode(this.nodes, node).machine.locateDisk(),
+        locateData: (node) => findNode(this.nodes, node).jail.locateDisk(),
         askTime: (node) => this.askForTime(node),
       },
     )
@@ -92,11 +92,11 @@ class ServerCluster {
 
   describeWithAssertions(): RunningCluster {
     return this.assertions.attach(this.describe(), () => {
-      for (const { name, machine } of this.nodes) this.readAssertions(name, machine)
+      for (const { name, jail } of this.nodes) this.readAssertions(name, jail)
     })
   }
 
-  private readAssertions(node: string, { root }: Machine): void {
+  private readAssertions(node: string, { root }: Jail): void {
     if (this.request.hasAssertions) readSdkFile(this.assertions, node, root + SDK_FILE)
   }
 

@@ -18,8 +18,8 @@ import { lockstepEnvironment, whyNoLockstepServers } from '../environment.ts'
 import { type ClusterPlan, createServerCluster } from './cluster.ts'
 import { bundleSystem, type SystemSource } from './guest-bundle.ts'
 import { ensureImageFiles } from './image-files.ts'
+import { addressOf, hasAntithesisSdk, type JailPlan } from './jail.ts'
 import { START } from './log.ts'
-import { addressOf, hasAntithesisSdk, type MachinePlan } from './machine.ts'
 import { requireFaults, requireNetwork, requireSettings } from './support.ts'
 
 /** @throws EnvironmentError if this host cannot run the supervisor, or the supervisor cannot inject a planned fault */
@@ -46,7 +46,7 @@ export const lockstepServerEnvironment = async (
     const drivers = new Set<string>()
     for (const { packages } of request.system.drivers ?? [])
       drivers.add(await installNpmPackages(packages, request))
-    plan = { program: { code, drivers: [...drivers] }, seed, machines: await planMachines(request) }
+    plan = { program: { code, drivers: [...drivers] }, seed, jails: await planJails(request) }
   }
   return {
     ...environment,
@@ -58,7 +58,7 @@ export const lockstepServerEnvironment = async (
   }
 }
 
-const planMachines = async (request: ClusterRequest): Promise<readonly MachinePlan[]> => {
+const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> => {
   const { system, options } = request
   const members = [...system.members(request.nodes), ...(system.helpers ?? [])]
   requireNetwork(system.network?.(members))
@@ -70,7 +70,7 @@ const planMachines = async (request: ClusterRequest): Promise<readonly MachinePl
     address: addressOf(index),
     version: versionOf(member.name),
   }))
-  const machines: MachinePlan[] = []
+  const jails: JailPlan[] = []
   for (const peer of peers) {
     const spec = system.spec(peer, peers, options)
     requireSettings(peer.name, spec.settings)
@@ -81,9 +81,9 @@ const planMachines = async (request: ClusterRequest): Promise<readonly MachinePl
     const plan = { peer, spec, image, files: await Promise.all(files) }
     // A further variable changes a run on virtual time, so only servers with an SDK get it.
     const hasSdk = request.hasAssertions === true && hasAntithesisSdk(plan)
-    machines.push(
+    jails.push(
       hasSdk ? { ...plan, spec: withSdkOutput(request).system.spec(peer, peers, options) } : plan,
     )
   }
-  return machines
+  return jails
 }

@@ -10,7 +10,7 @@ import type {
   Traffic,
 } from '../../../plugin/capabilities/traffic.ts'
 import type { Supervisor } from '../supervisor.ts'
-import { addressOf } from './machine.ts'
+import { addressOf } from './jail.ts'
 
 const DISTRIBUTIONS = ['uniform', 'normal', 'pareto']
 
@@ -18,7 +18,7 @@ export class Links implements Network {
   private readonly all: readonly Link[]
   private readonly shaped = new Map<Shaping['kind'], readonly Link[]>()
 
-  /** @param names the machines in the order of their indexes, including `clients` */
+  /** @param names the jails in the order of their indexes, including `clients` */
   constructor(
     private readonly supervisor: Supervisor,
     private readonly clock: Clock,

@@ -1,4 +1,4 @@
-/** Connections between two machines of the supervisor, as Python programs see them. */
+/** Connections between two jails of the supervisor, as Python programs see them. */
 import { constants } from 'node:os'
 import { expect, test } from 'vitest'
 import { seconds, sleep } from '../../../base/clock.ts'
@@ -17,14 +17,14 @@ def attempt(work):
 def now(): return round(time.time() % 1000, 1)
 `
 
-/** Runs a client on machine a and a server on machine b, and returns what they print. */
+/** Runs a client in jail a and a server in jail b, and returns what they print. */
 const runPair = (
   client: string,
   server: string,
   disturb: (links: Links, wait: (s: number) => Promise<void>) => Promise<unknown> = async () => {},
 ) =>
   withTwoNodes(async ({ supervisor, clock, names, run }) => {
-    for (const [index, name] of names.entries()) supervisor.createMachine(index, name)
+    for (const [index, name] of names.entries()) supervisor.createJail(index, name)
     const python = (code: string): string => `exec python3 -S -c '${PRELUDE}${code}'`
     const outputs = Promise.all([run('a', python(client)), run('b', python(server))])
     await disturb(new Links(supervisor, clock, names), (s) => sleep(clock, seconds(s)))
@@ -33,7 +33,7 @@ const runPair = (
 
 const A_TO_B = [{ from: 'a', to: 'b' }]
 
-test('each machine has its own name, address and ports', async () => {
+test('each jail has its own name, address and ports', async () => {
   const client = `
 own = socket.create_server(("0.0.0.0", 80))
 s = connect()
@@ -104,13 +104,13 @@ test('a reset reaches both sides', async () => {
   expect(outputs).toEqual(['ConnectionResetError', 'ConnectionResetError 1.0'])
 })
 
-test('an address without a machine is unreachable', async () => {
+test('an address without a jail is unreachable', async () => {
   const client =
     'own = socket.create_server(("0.0.0.0", 80)); print(socket.socket().connect_ex(("10.0.0.9", 80)))'
   expect(await runPair(client, 'pass')).toEqual([`${constants.errno.EHOSTUNREACH}`, ''])
 })
 
-test('a job that sends UDP to another machine is given up', async () => {
+test('a process tree that sends UDP to another jail is given up', async () => {
   const send = 'socket.socket(type=socket.SOCK_DGRAM).sendto(b"x", ("10.0.0.2", 53))'
   expect(await runPair(send, send)).toEqual([
     expect.stringContaining('sends UDP to another node'),
@@ -124,9 +124,9 @@ test('a process that changes its user sees itself as the owner of files', async 
   expect(await runPair(client, 'print(os.getuid())')).toEqual(['7 8 7', '0'])
 })
 
-test('System V objects belong to one machine, and end with its restart', () =>
+test('System V objects belong to one jail, and end with its restart', () =>
   withTwoNodes(async ({ supervisor, names, run }) => {
-    for (const [index, name] of names.entries()) supervisor.createMachine(index, name)
+    for (const [index, name] of names.entries()) supervisor.createJail(index, name)
     const count = (node: 'a' | 'b') => run(node, 'tail -n +2 /proc/sysvipc/shm | wc -l')
     await run('a', 'ipcmk --shmem 1')
     expect([await count('a'), await count('b')]).toEqual(['1', '0'])

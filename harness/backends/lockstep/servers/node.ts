@@ -9,14 +9,14 @@ import type { Ending, NodeProcess, ProcessState } from '../../../plugin/capabili
 import { quoteLoggedError, SEARCHED_LINES } from '../../shared/logged-error.ts'
 import type { StartingNode } from '../../shared/ready.ts'
 import type { Lockstep } from '../environment.ts'
-import { findSignalNumber, type SupervisedJob } from '../supervisor.ts'
+import { findSignalNumber, type ProcessTree } from '../supervisor.ts'
+import { emptyFolder, type Jail, type JailPlan, NO_DATA_FOLDER } from './jail.ts'
 import { NodeLog } from './log.ts'
-import { emptyFolder, type Machine, type MachinePlan, NO_DATA_FOLDER } from './machine.ts'
 
 export interface NodeContext extends Lockstep {
   onLine(line: PrintedLine): void
   /** Is called before each process starts. */
-  onStart(machine: Machine): void
+  onStart(jail: Jail): void
   /** Reports an exit that schism has not asked for. */
   onExit(exit: Exit): void
 }
@@ -33,15 +33,15 @@ export class ServerNode implements StartingNode {
   readonly log: NodeLog
   /** Of the last process; undefined while one runs, and before the first. */
   exitCode: number | undefined
-  private job: SupervisedJob | undefined
-  private readonly commands = new Set<SupervisedJob>()
+  private tree: ProcessTree | undefined
+  private readonly commands = new Set<ProcessTree>()
   private ended = Promise.resolve()
   private isEnding = false
   private firstLine = 0
 
   constructor(
-    readonly plan: MachinePlan,
-    readonly machine: Machine,
+    readonly plan: JailPlan,
+    readonly jail: Jail,
     private readonly context: NodeContext,
   ) {
     this.name = plan.peer.name
@@ -52,15 +52,15 @@ export class ServerNode implements StartingNode {
   /** Does nothing if the node runs. */
   async start(): Promise<void> {
     if (this.isEnding) await this.ended
-    if (this.job !== undefined) return
+    if (this.tree !== undefined) return
     const { supervisor, clock, giveUp } = this.context
     const begun = clock.now()
-    this.context.onStart(this.machine)
-    this.machine.boot()
+    this.context.onStart(this.jail)
+    this.jail.boot()
     this.exitCode = undefined
     this.firstLine = this.log.count
     this.ended = new Promise((resolve) => {
-      this.job = supervisor.startJob(this.machine.job, {
+      this.tree = supervisor.startTree(this.jail.tree, {
         onOutput: (fd, bytes) => this.log.add(fd, bytes),
         onStuck: (reason) => giveUp(`${this.name} ${reason}`),
         onCrash: () => {
@@ -75,8 +75,8 @@ export class ServerNode implements StartingNode {
   }
 
   async kill(): Promise<void> {
-    this.isEnding = this.job !== undefined
-    this.job?.signal('SIGKILL')
+    this.isEnding = this.tree !== undefined
+    this.tree?.signal('SIGKILL')
     await this.ended
   }
 
@@ -84,7 +84,7 @@ export class ServerNode implements StartingNode {
     const { clock, supervisor } = this.context
     const begun = clock.now()
     const { pid } = await this.readState()
-    if (pid === undefined || this.job === undefined)
+    if (pid === undefined || this.tree === undefined)
       return { node: this.name, by: 'was gone', afterMs: 0 }
     let by: Ending['by'] = 'itself'
     this.isEnding = true
@@ -101,7 +101,7 @@ export class ServerNode implements StartingNode {
   }
 
   setPaused(isPaused: boolean): void {
-    for (const job of [this.job, ...this.commands]) job?.setPaused(isPaused)
+    for (const tree of [this.tree, ...this.commands]) tree?.setPaused(isPaused)
   }
 
   async readState(): Promise<ProcessState> {
@@ -123,7 +123,7 @@ export class ServerNode implements StartingNode {
 
   /** @throws EnvironmentError if the node runs, or has no data folder */
   wipe(): void {
-    if (this.job !== undefined) throw new EnvironmentError(`${this.name} runs`)
+    if (this.tree !== undefined) throw new EnvironmentError(`${this.name} runs`)
     emptyFolder(this.requireDataFolder())
   }
 
@@ -131,19 +131,19 @@ export class ServerNode implements StartingNode {
     return readdirSync(this.requireDataFolder()).length === 0
   }
 
-  /** Runs a command on the node's machine, and returns its output. @throws EnvironmentError if it fails, or the node is down */
+  /** Runs a command in the node's jail, and returns its output. @throws EnvironmentError if it fails, or the node is down */
   exec(argv: readonly string[]): Promise<string> {
     const { supervisor, giveUp } = this.context
     const printed: Record<1 | 2, Buffer[]> = { 1: [], 2: [] }
     return new Promise((resolve, reject) => {
-      if (this.job === undefined) throw new EnvironmentError(`${this.name} is not running`)
-      const job = supervisor.startJob(
-        { ...this.machine.job, argv },
+      if (this.tree === undefined) throw new EnvironmentError(`${this.name} is not running`)
+      const tree = supervisor.startTree(
+        { ...this.jail.tree, argv },
         {
           onOutput: (fd, bytes) => printed[fd].push(bytes),
           onStuck: (reason) => giveUp(`${argv[0]} on ${this.name} ${reason}`),
           onExit: (code, signal) => {
-            this.commands.delete(job)
+            this.commands.delete(tree)
             const [output, errors] = [
               `${Buffer.concat(printed[1])}`,
               `${Buffer.concat(printed[2])}`,
@@ -154,7 +154,7 @@ export class ServerNode implements StartingNode {
           },
         },
       )
-      this.commands.add(job)
+      this.commands.add(tree)
     })
   }
 
@@ -172,17 +172,17 @@ export class ServerNode implements StartingNode {
   }
 
   private askForProcesses() {
-    return this.context.supervisor.ask('list_processes', { job: this.job?.id ?? 0 })
+    return this.context.supervisor.ask('list_processes', { tree: this.tree?.id ?? 0 })
   }
 
   private requireDataFolder(): string {
-    if (this.machine.dataFolder !== undefined) return this.machine.dataFolder
+    if (this.jail.dataFolder !== undefined) return this.jail.dataFolder
     throw new EnvironmentError(`cannot wipe ${this.name}: ${NO_DATA_FOLDER}`, 'unsupported')
   }
 
   private handleExit(exitCode: number, signal: NodeJS.Signals | null, upNs: number): void {
     const wasAsked = this.isEnding
-    this.job = undefined
+    this.tree = undefined
     this.exitCode = exitCode
     this.isEnding = false
     this.log.finishLines()

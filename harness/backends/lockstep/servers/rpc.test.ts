@@ -1,4 +1,4 @@
-/** What crosses the pipes between schism and the clients' job. */
+/** What crosses the pipes between schism and the clients' process tree. */
 import { once } from 'node:events'
 import { expect, test } from 'vitest'
 import { BrokenClient, DefiniteError, MalformedAnswer, Refused } from '../../../base/errors.ts'

@@ -1,4 +1,4 @@
-/** Calls between schism and the job that runs a system's clients. Both sides make calls and answer them, over one pair of pipes. */
+/** Calls between schism and the process of a system's clients. Both sides make calls and answer them, over one pair of pipes. */
 import { deserialize, serialize } from 'node:v8'
 import {
   BrokenClient,

@@ -10,8 +10,8 @@ Breakpoint *find_breakpoint(const Node *node) {
 }
 
 /*
- * A write goes to a file of the data folder. A send goes to a socket, or to the job's standard
- * output.
+ * A write goes to a file of the data folder. A send goes to a socket, or to the process tree's
+ * standard output.
  */
 static bool is_counted(const Thread *thread, const Breakpoint *breakpoint) {
   long call = thread->registers.orig_rax;
@@ -19,29 +19,29 @@ static bool is_counted(const Thread *thread, const Breakpoint *breakpoint) {
   if (breakpoint->call == SYNC_CALL) return is_sync_call(thread);
   if (!is_write_call(call) && call != SYS_sendto && call != SYS_sendmsg) return false;
 
-  const Job *job = thread->process->job;
+  const Tree *tree = thread->process->tree;
   int copy = borrow(thread->process, argument(thread, 0));
   struct stat file;
   if (copy < 0 || fstat(copy, &file)) return false;
-  bool is_write = S_ISREG(file.st_mode) && is_on_disk(find_disk(job->node), copy);
+  bool is_write = S_ISREG(file.st_mode) && is_on_disk(find_disk(tree->node), copy);
   bool is_send =
-      S_ISSOCK(file.st_mode) || (S_ISFIFO(file.st_mode) && file.st_ino == job->output_inodes[0]);
+      S_ISSOCK(file.st_mode) || (S_ISFIFO(file.st_mode) && file.st_ino == tree->output_inodes[0]);
   close(copy);
   return breakpoint->call == WRITE_CALL ? is_write : is_send;
 }
 
 static void crash(const Node *node, const Breakpoint *breakpoint) {
-  FOR_EACH(Job, job, jobs) {
-    if (job->node != node || job->status >= 0) continue;
-    SEND(crash, .job = job);
-    signal_job(job, SIGKILL);
+  FOR_EACH(Tree, tree, trees) {
+    if (tree->node != node || tree->status >= 0) continue;
+    SEND(crash, .tree = tree);
+    signal_tree(tree, SIGKILL);
   }
   if (breakpoint->action == POWER_FAILURE) cut_power(&find_disk(node)->log, breakpoint->seed);
 }
 
 /* Returns whether the thread is held or dead. */
 bool stop_at_breakpoint(Thread *thread) {
-  const Node *node = thread->process->job->node;
+  const Node *node = thread->process->tree->node;
   Breakpoint *breakpoint = find_breakpoint(node);
   if (breakpoint->action == NO_ACTION) return false;
   if (!breakpoint->tid && !thread->faults.has_begun && is_counted(thread, breakpoint) &&

@@ -2,7 +2,7 @@
  * The table of trapped system calls, and the seccomp filter that follows from it. The kernel runs
  * all other calls unseen.
  */
-#include "machines.h"
+#include "jails.h"
 #include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -237,7 +237,7 @@ static void add_sigaction_rule(Filter *filter) {
   add(filter, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
 }
 
-/* Called in a new job before `execve`. Its descendants inherit the filter. */
+/* Called in a new process tree before `execve`. Its descendants inherit the filter. */
 void install_filter(void) {
   Filter filter = {0};
   add_load(&filter, offsetof(struct seccomp_data, arch));

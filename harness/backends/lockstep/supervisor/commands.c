@@ -2,7 +2,7 @@
  * Serves the commands and questions of protocol.def. Those for disks and breakpoints are in
  * faults.c.
  */
-#include "machines.h"
+#include "jails.h"
 
 SERVE(run) {
   long next_wake = run_until(in.limit);
@@ -19,29 +19,29 @@ SERVE(reseed) { schedule_random = in.seed; }
 
 SERVE(bind) { bind_into_sandbox(in.source, in.target); }
 
-SERVE(start) { start_job(in.id, in.node, in.argv, in.env, in.folder); }
+SERVE(start) { start_tree(in.id, in.node, in.argv, in.env, in.folder); }
 
 SERVE(input) {
-  if (in.job) append(&in.job->backlog, in.bytes.data, in.bytes.size);
+  if (in.tree) append(&in.tree->backlog, in.bytes.data, in.bytes.size);
 }
 
 SERVE(signal) {
-  if (in.job) signal_job(in.job, in.signal);
+  if (in.tree) signal_tree(in.tree, in.signal);
 }
 
 SERVE(signal_process) { signal_process(in.pid, in.signal); }
 
 SERVE(pause) {
-  if (in.job) in.job->is_paused = in.is_paused;
+  if (in.tree) in.tree->is_paused = in.is_paused;
 }
 
 ANSWER(list_processes) {
-  out->first_pid = in.job ? in.job->first_pid : 0;
-  out->is_paused = in.job && in.job->is_paused;
-  out->lines = list_processes(in.job);
+  out->first_pid = in.tree ? in.tree->first_pid : 0;
+  out->is_paused = in.tree && in.tree->is_paused;
+  out->lines = list_processes(in.tree);
 }
 
-SERVE(release) { release_jobs(); }
+SERVE(release) { release_trees(); }
 
 SERVE(set_offset) { set_clock_offset(in.node, in.offset); }
 
@@ -51,11 +51,11 @@ SERVE(set_strobe) { set_clock_strobe(in.node, in.offset, in.period); }
 
 ANSWER(read_clock) { out->offset = measure_clock_offset(in.node); }
 
-SERVE(create_machine) { create_machine(in.node, in.hostname, in.image, in.user, in.group); }
+SERVE(create_jail) { create_jail(in.node, in.hostname, in.image, in.user, in.group); }
 
-SERVE(mount) { mount_into_machine(in.node, in.source, in.target); }
+SERVE(mount) { mount_into_jail(in.node, in.source, in.target); }
 
-SERVE(write_file) { write_into_machine(in.node, in.path, in.mode, in.content); }
+SERVE(write_file) { write_into_jail(in.node, in.path, in.mode, in.content); }
 
 SERVE(renew_ipc) { renew_ipc(in.node); }
 

@@ -1,13 +1,13 @@
 /*
- * New connections. A connection to another machine consists of two: from the client to the
- * supervisor on the client's machine, and from the supervisor to the server on the server's
- * machine. Both programs see the addresses that they expect.
+ * New connections. A connection to another jail consists of two: from the client to the
+ * supervisor in the client's jail, and from the supervisor to the server in the server's
+ * jail. Both programs see the addresses that they expect.
  *
  * While the handshake is under way, the client's socket connects to a port that never answers. So
  * the kernel shows it as connecting, to `poll` and to every other call. After a round trip, the
  * supervisor points the socket at the relay instead.
  */
-#include "machines.h"
+#include "jails.h"
 #include <netinet/tcp.h>
 #include <sys/uio.h>
 
@@ -79,7 +79,7 @@ static bool reach_server(const Handshake *handshake, int socket) {
   Side server = {handshake->server, handshake->port, open_socket(handshake->server)};
   struct sockaddr_in6 source = make_address(AF_INET, address_of(client.node), client.port);
   setsockopt(server.socket, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
-  /* The server's machine may use the client's port itself. */
+  /* The server's jail may use the client's port itself. */
   if (bind(server.socket, (void *)&source, sizeof source))
     bind_free_port(server.node, server.socket, source);
   start_connecting(server.socket, address_of(server.node), server.port);
@@ -92,7 +92,7 @@ static bool reach_server(const Handshake *handshake, int socket) {
   }
   redirect(handshake, socket, RELAY_PORT);
   if (read_state(socket) != TCP_ESTABLISHED) fail("cannot relay a connection");
-  int listener = client.node->machine->relay_listener;
+  int listener = client.node->jail->relay_listener;
   client.socket = TEMP_FAILURE_RETRY(accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK));
   if (client.socket < 0) fail("cannot accept a connection");
   add_connection(client, server);
@@ -140,20 +140,20 @@ long complete_handshakes(void) {
   return next;
 }
 
-/* Returns the other machine that has this address, or NULL. */
+/* Returns the other jail that has this address, or NULL. */
 static const Node *find_other_node(const Node *own, uint32_t host) {
   uint32_t index = host - SUBNET - 1;
-  return index < MAX_NODES && nodes[index].machine && &nodes[index] != own ? &nodes[index] : NULL;
+  return index < MAX_NODES && nodes[index].jail && &nodes[index] != own ? &nodes[index] : NULL;
 }
 
 /*
  * Reads the address of `bind` or `connect`. Returns false unless it is an Internet address on a
- * machine.
+ * jail.
  */
 static bool read_address(const Thread *thread, struct sockaddr_in6 *address) {
   *address = (struct sockaddr_in6){0};
   size_t size = earlier((unsigned)argument(thread, 2), sizeof *address);
-  return thread->process->job->node->machine && peek(thread, argument(thread, 1), address, size) &&
+  return thread->process->tree->node->jail && peek(thread, argument(thread, 1), address, size) &&
          (address->sin6_family == AF_INET || address->sin6_family == AF_INET6);
 }
 
@@ -172,8 +172,8 @@ static bool refuse_group(Thread *thread) {
   return true;
 }
 
-static bool is_datagram_on_machine(const Thread *thread, int socket) {
-  return thread->process->job->node->machine && read_option(socket, SO_TYPE) == SOCK_DGRAM;
+static bool is_datagram_in_jail(const Thread *thread, int socket) {
+  return thread->process->tree->node->jail && read_option(socket, SO_TYPE) == SOCK_DGRAM;
 }
 
 static bool refuse_message(Thread *thread, int socket, struct msghdr message) {
@@ -181,17 +181,17 @@ static bool refuse_message(Thread *thread, int socket, struct msghdr message) {
   if (!message.msg_name) getpeername(socket, (void *)&address, &(socklen_t){sizeof address});
   else peek(thread, (long)message.msg_name, &address, earlier(message.msg_namelen, sizeof address));
   if (is_for_many(socket, host_of(&address))) return refuse_group(thread);
-  if (!find_other_node(thread->process->job->node, host_of(&address))) return false;
+  if (!find_other_node(thread->process->tree->node, host_of(&address))) return false;
   give_up(thread, "sends UDP to another node, and the supervisor carries only TCP");
   return true;
 }
 
 /*
- * Gives up a job that sends a datagram to another machine, because only TCP is relayed. Returns
- * whether it has done so.
+ * Gives up a process tree that sends a datagram to another jail, because only TCP is relayed.
+ * Returns whether it has done so.
  */
 bool refuse_datagram(Thread *thread, int socket) {
-  if (!is_datagram_on_machine(thread, socket)) return false;
+  if (!is_datagram_in_jail(thread, socket)) return false;
   long call = thread->registers.orig_rax;
   struct msghdr message = {0};
   if (call == SYS_sendmsg) peek(thread, argument(thread, 1), &message, sizeof message);
@@ -207,7 +207,7 @@ bool refuse_datagram(Thread *thread, int socket) {
 void handle_sendmmsg(Thread *thread) {
   int copy = borrow(thread->process, argument(thread, 0));
   long count =
-      is_datagram_on_machine(thread, copy) ? earlier((unsigned)argument(thread, 2), UIO_MAXIOV) : 0;
+      is_datagram_in_jail(thread, copy) ? earlier((unsigned)argument(thread, 2), UIO_MAXIOV) : 0;
   bool is_refused = false;
   struct mmsghdr entry;
   for (long i = 0; i < count && !is_refused; i++)
@@ -218,11 +218,11 @@ void handle_sendmmsg(Thread *thread) {
 }
 
 /*
- * The filter traps only the options that join a multicast group. They would fail, because a machine
+ * The filter traps only the options that join a multicast group. They would fail, because a jail
  * has no route to one.
  */
 void handle_group_join(Thread *thread) {
-  if (thread->process->job->node->machine && (int)argument(thread, 1) == IPPROTO_IP)
+  if (thread->process->tree->node->jail && (int)argument(thread, 1) == IPPROTO_IP)
     refuse_group(thread);
 }
 
@@ -231,7 +231,7 @@ void handle_bind(Thread *thread) {
   if (!read_address(thread, &address) || address.sin6_port != 0) return;
   int copy = borrow(thread->process, argument(thread, 0));
   if (copy < 0) return;
-  if (bind_free_port(thread->process->job->node, copy, address)) answer(thread, 0);
+  if (bind_free_port(thread->process->tree->node, copy, address)) answer(thread, 0);
   close(copy);
 }
 
@@ -242,7 +242,7 @@ static void begin_handshake(const Thread *thread, int socket, const Node *server
   **last = (Handshake){.pid = thread->process->pid,
                        .fd = argument(thread, 0),
                        .inode = read_inode(socket),
-                       .client = thread->process->job->node,
+                       .client = thread->process->tree->node,
                        .server = server,
                        .port = port};
   send_syn(*last);
@@ -259,8 +259,8 @@ static bool is_unused(int socket) {
 }
 
 static void connect_to(Thread *thread, int socket, struct sockaddr_in6 address) {
-  const Node *own = thread->process->job->node, *server = find_other_node(own, host_of(&address));
-  /* The kernel would take any address of the machine's network for its own. */
+  const Node *own = thread->process->tree->node, *server = find_other_node(own, host_of(&address));
+  /* The kernel would take any address of the jail's network for its own. */
   bool is_in_network = (host_of(&address) & IN_CLASSA_NET) == SUBNET;
   if (!server && is_in_network && host_of(&address) != address_of(own))
     return answer(thread, -EHOSTUNREACH);
@@ -284,7 +284,7 @@ void handle_connect(Thread *thread) {
   if (!read_address(thread, &address)) return;
   int copy = borrow(thread->process, argument(thread, 0));
   if (copy < 0) return;
-  if (is_datagram_on_machine(thread, copy) && is_for_many(copy, host_of(&address)))
+  if (is_datagram_in_jail(thread, copy) && is_for_many(copy, host_of(&address)))
     refuse_group(thread);
   else connect_to(thread, copy, address);
   close(copy);
@@ -292,9 +292,9 @@ void handle_connect(Thread *thread) {
 
 /* Shows the server's port in place of the relay's. */
 void handle_getpeername(Thread *thread) {
-  const Node *node = thread->process->job->node;
+  const Node *node = thread->process->tree->node;
   struct sockaddr_in peer;
-  if (!node->machine || run_call(thread, thread->registers) != 0) return;
+  if (!node->jail || run_call(thread, thread->registers) != 0) return;
   if (!peek(thread, argument(thread, 1), &peer, sizeof peer) || peer.sin_family == AF_UNIX) return;
   if (peer.sin_port != htons(RELAY_PORT)) return;
   int copy = borrow(thread->process, argument(thread, 0));

@@ -37,7 +37,7 @@ static bool map_clock(Thread *thread, Registers start) {
   long mapping[6] = {VDSO_ADDRESS, SHARED_SIZE, PROT_READ | PROT_WRITE,
                      MAP_SHARED | MAP_FIXED_NOREPLACE, fd};
   long address = inject_call(thread, start, SYS_mmap, mapping);
-  /* All jobs share the code, so none may change it. */
+  /* All process trees share the code, so none may change it. */
   inject_call(thread, start, SYS_mprotect,
               (long[6]){VDSO_ADDRESS, VDSO_SIZE, PROT_READ | PROT_EXEC});
   inject_call(thread, start, SYS_close, (long[6]){fd});

@@ -13,17 +13,17 @@ void hold_for_fault(Thread *thread, long deadline) {
 
 static void wake_held_threads(const Node *node) {
   FOR_EACH(Thread, thread, threads)
-    if (thread->faults.is_held && thread->process->job->node == node) wake(thread);
+    if (thread->faults.is_held && thread->process->tree->node == node) wake(thread);
 }
 
 static bool is_running(const Node *node) {
   FOR_EACH(Process, process, processes)
-    if (!process->has_ended && process->job->node == node) return true;
+    if (!process->has_ended && process->tree->node == node) return true;
   return false;
 }
 
 void handle_with_faults(Thread *thread, Handler *handle) {
-  Disk *disk = find_disk(thread->process->job->node);
+  Disk *disk = find_disk(thread->process->tree->node);
   thread->faults.is_held = false;
   bool is_stopped = stop_at_breakpoint(thread);
   if (!thread->faults.has_begun) thread->faults.last_change = disk->log.last_number;

@@ -5,7 +5,7 @@
  * such as Python's depend. A file that the run has changed shows the virtual time of its last
  * write. Inodes are numbered in the order of first sight.
  */
-#include "machines.h"
+#include "jails.h"
 #include <search.h>
 #include <sys/sysmacros.h>
 

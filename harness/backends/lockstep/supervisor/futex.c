@@ -48,13 +48,13 @@ static void wake_waiter(Thread *thread) {
 }
 
 /*
- * Wakes the waiters on shared futexes in this job whose word has changed. Processes may map a
- * shared word at different addresses, so the address cannot identify it. Programs must expect a
- * wake-up without a cause anyway.
+ * Wakes the waiters on shared futexes in this process tree whose word has changed. Processes may
+ * map a shared word at different addresses, so the address cannot identify it. Programs must expect
+ * a wake-up without a cause anyway.
  */
 void wake_changed_futexes(const Process *process) {
   FOR_EACH(Thread, thread, threads) {
-    if (!is_queued(thread) || !thread->futex.is_shared || thread->process->job != process->job)
+    if (!is_queued(thread) || !thread->futex.is_shared || thread->process->tree != process->tree)
       continue;
     uint32_t value;
     if (peek(thread, thread->futex.address, &value, sizeof value) && value != thread->futex.value)
@@ -78,7 +78,7 @@ static Thread *find_first_waiter(const Process *process, long address, uint32_t 
  */
 static void wake_other_processes(const Process *process, long address) {
   FOR_EACH(Thread, thread, threads) {
-    bool is_near = thread->process != process && thread->process->job == process->job;
+    bool is_near = thread->process != process && thread->process->tree == process->tree;
     if (is_queued(thread) && thread->futex.is_shared && is_near &&
         (thread->futex.address - address) % PAGE_SIZE == 0)
       wake_waiter(thread);

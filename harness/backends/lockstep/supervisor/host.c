@@ -1,6 +1,6 @@
 /*
- * Random bytes, and questions about the machine. Jobs see an idle machine with two processors and 8
- * GB, whatever the host is.
+ * Random bytes, and questions about the machine. Programs see an idle machine with two processors
+ * and 8 GB, whatever the host is.
  */
 #include "supervisor.h"
 #include <sys/resource.h>
@@ -9,18 +9,20 @@
 
 #define MAX_RANDOM_BYTES (32 << 20) /* as in Linux */
 
-void draw_random_bytes(Job *job, char *bytes, size_t size) {
+void draw_random_bytes(Tree *tree, char *bytes, size_t size) {
   for (size_t at = 0; at < size; at += sizeof(uint64_t)) {
-    uint64_t word = next_random(&job->random);
+    uint64_t word = next_random(&tree->random);
     memcpy(bytes + at, &word, size - at < sizeof word ? size - at : sizeof word);
   }
 }
 
-/* Fills a buffer of the thread from its job's generator. Returns the result of the call. */
+/*
+ * Fills a buffer of the thread from its process tree's generator. Returns the result of the call.
+ */
 long write_random_bytes(Thread *thread, long address, size_t size) {
   if (size > MAX_RANDOM_BYTES) size = MAX_RANDOM_BYTES;
   char *bytes = resize(NULL, size);
-  draw_random_bytes(thread->process->job, bytes, size);
+  draw_random_bytes(thread->process->tree, bytes, size);
   bool is_written = poke(thread, address, bytes, size);
   free(bytes);
   return is_written ? (long)size : -EFAULT;

@@ -1,9 +1,9 @@
 /*
- * The network namespace of a machine. It has only a loopback interface, on which TCP delivers each
+ * The network namespace of a jail. It has only a loopback interface, on which TCP delivers each
  * segment before `write` returns. The kernel's timers run in real time, so TCP is configured never
  * to wait for one.
  */
-#include "machines.h"
+#include "jails.h"
 #include <linux/filter.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -85,7 +85,7 @@ static void add_address(uint32_t host) {
   struct ifreq request = {.ifr_name = "lo:1"};
   struct sockaddr_in6 address = make_address(AF_INET, host, 0);
   memcpy(&request.ifr_addr, &address, sizeof request.ifr_addr);
-  if (ioctl(any, SIOCSIFADDR, &request)) fail("cannot give a machine its address");
+  if (ioctl(any, SIOCSIFADDR, &request)) fail("cannot give a jail its address");
   close(any);
 }
 
@@ -130,7 +130,7 @@ static void create_silent_port(void) {
 
 static int open_own_network(void) { return open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC); }
 
-/* The namespace of the supervisor, and of the jobs that have no machine. */
+/* The namespace of the supervisor, and of the process trees that have no jail. */
 static int home = -1;
 
 static void switch_network(int network) {
@@ -154,29 +154,29 @@ void start_loopback(void) {
 void create_network(Node *node) {
   if (home < 0) home = open_own_network();
   if (unshare(CLONE_NEWNET)) fail("cannot create a network namespace");
-  node->machine->network = open_own_network();
+  node->jail->network = open_own_network();
   start_loopback();
   add_address(address_of(node));
   add_local_route(SUBNET, SUBNET_BITS, address_of(node));
   add_local_route(address_of(node), 32, address_of(node));
-  node->machine->relay_listener = listen_on(RELAY_PORT);
+  node->jail->relay_listener = listen_on(RELAY_PORT);
   create_silent_port();
   switch_network(home);
 }
 
-/* Returns a new TCP socket on a machine. */
+/* Returns a new TCP socket in a jail. */
 int open_socket(const Node *node) {
-  switch_network(node->machine->network);
+  switch_network(node->jail->network);
   int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (fd < 0) fail("cannot create a socket");
   switch_network(home);
   return fd;
 }
 
-/* Binds a socket to the machine's next free port. The kernel would draw one at random. */
+/* Binds a socket to the jail's next free port. The kernel would draw one at random. */
 bool bind_free_port(const Node *node, int socket, struct sockaddr_in6 address) {
   for (int attempt = 0; attempt < FREE_PORTS; attempt++) {
-    address.sin6_port = htons(FIRST_FREE_PORT + node->machine->used_ports++ % FREE_PORTS);
+    address.sin6_port = htons(FIRST_FREE_PORT + node->jail->used_ports++ % FREE_PORTS);
     if (bind(socket, (void *)&address, sizeof address) == 0) return true;
     if (errno != EADDRINUSE) break;
   }

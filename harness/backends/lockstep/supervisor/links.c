@@ -1,5 +1,5 @@
-/* The directed links between machines: how long a packet takes, and whether it gets through. */
-#include "machines.h"
+/* The directed links between jails: how long a packet takes, and whether it gets through. */
+#include "jails.h"
 
 /* As between the machines of one data center. */
 #define MIN_LATENCY (50 * MICROSECOND)

@@ -58,11 +58,11 @@ static void raise_file_limit(void) {
 }
 
 /*
- * The kernel would kill the jobs anyway, but their processor time counts for `time` only if a
- * parent has waited for them.
+ * The kernel would kill the process trees anyway, but their processor time counts for `time` only
+ * if a parent has waited for them.
  */
-static void end_all_jobs(void) {
-  /* The supervisor is process 1 of its namespace, so this reaches only its jobs. */
+static void end_all_trees(void) {
+  /* The supervisor is process 1 of its namespace, so this reaches only its process trees. */
   kill(-1, SIGKILL);
   while (waitpid(-1, NULL, __WALL) > 0 || errno == EINTR) continue;
 }
@@ -80,6 +80,6 @@ int main(int argc, char **argv) {
   create_sandbox();
   start_watchdog();
   serve_commands();
-  end_all_jobs();
+  end_all_trees();
   return 0;
 }

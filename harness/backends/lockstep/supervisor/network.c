@@ -1,10 +1,10 @@
 /*
- * Open connections between machines. The supervisor reads what a program has sent, keeps it as a
+ * Open connections between jails. The supervisor reads what a program has sent, keeps it as a
  * packet for the latency of the link, and writes it to the other side. A close or a reset travels
  * behind the data. On a cut link, the oldest packet is sent again after doubling timeouts, as TCP
  * does, so a connection recovers some time after the partition has healed.
  */
-#include "machines.h"
+#include "jails.h"
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 

@@ -37,7 +37,7 @@ PRINTER(print_system_stat) {
 PRINTER(print_uptime) { fprintf(out, "%ld.00 0.00\n", (UPTIME_AT_START + now()) / SECOND); }
 
 PRINTER(print_uuid) {
-  uint64_t *state = &reader->process->job->random;
+  uint64_t *state = &reader->process->tree->random;
   uint64_t a = next_random(state), b = next_random(state);
   fprintf(out, "%08lx-%04lx-4%03lx-8%03lx-%012lx\n", a >> 32, a >> 16 & 0xffff, a & 0xfff,
           b >> 48 & 0xfff, b & 0xffffffffffff);

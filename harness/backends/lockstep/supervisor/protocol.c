@@ -20,7 +20,7 @@ static void write_integer(long value) {
   append(&events, text, sprintf(text, " %ld", value));
 }
 
-static void write_job(const Job *job) { write_integer(job->id); }
+static void write_tree(const Tree *tree) { write_integer(tree->id); }
 
 static void write_bytes(Bytes bytes) {
   write_integer(bytes.size);
@@ -38,7 +38,7 @@ static void end_message(void) {
   append(&events, "\n", 1);
   if (contents.size > 0) append(&events, contents.data, contents.size);
   contents.size = 0;
-  /* A job that floods its log must not fill the supervisor's memory. */
+  /* A process tree that floods its log must not fill the supervisor's memory. */
   if (events.size > MAX_WAITING_EVENTS) pause_after_turn();
 }
 
@@ -98,7 +98,7 @@ static Node *read_node(Reader *reader) {
   return &nodes[index];
 }
 
-static Job *read_job(Reader *reader) { return find_job(read_integer(reader)); }
+static Tree *read_tree(Reader *reader) { return find_tree(read_integer(reader)); }
 
 /* A zero byte follows the result, so that it can serve as a string. */
 static Bytes read_bytes(Reader *reader) {

@@ -8,7 +8,7 @@
 #define INTEGER(name) FIELD(long, integer, name)
 #define FLAG(name) FIELD(bool, integer, name)
 #define NODE(name) FIELD(Node *, node, name)
-#define JOB(name) FIELD(Job *, job, name) /* NULL if it has ended meanwhile */
+#define TREE(name) FIELD(Tree *, tree, name) /* NULL if it has ended meanwhile */
 #define TEXT(name) FIELD(const char *, string, name)
 #define TEXTS(name) FIELD(char **, strings, name) /* ends with NULL */
 #define BYTES(name) FIELD(Bytes, bytes, name)
@@ -16,7 +16,7 @@
 /* These begin the handler of a command or a question. `in` is valid until it returns. */
 #define SERVE(name) void serve_##name(__attribute__((unused)) struct name##_arguments in)
 #define ANSWER(name) void answer_##name(struct name##_arguments in, struct name##_answer *out)
-/* For example: SEND(exit, .job = job, .code = 0) */
+/* For example: SEND(exit, .tree = tree, .code = 0) */
 #define SEND(name, ...) send_##name##_event((struct name##_event){__VA_ARGS__})
 
 #define FIELD(Type, codec, name) Type name;

@@ -1,6 +1,6 @@
 /*
- * The instructions RDTSC and RDTSCP raise SIGSEGV in a job, and the supervisor emulates them with a
- * counter of 1 GHz.
+ * The instructions RDTSC and RDTSCP raise SIGSEGV in a process tree, and the supervisor emulates
+ * them with a counter of 1 GHz.
  */
 #include "supervisor.h"
 

@@ -1,12 +1,14 @@
 /*
- * Hands the jobs over to a debugger, for `schism replay --stop-at`. A thread can have only one
- * tracer.
+ * Hands the process trees over to a debugger, for `schism replay --stop-at`. A thread can have only
+ * one tracer.
  */
 #include "supervisor.h"
 
-/* Leaves every thread stopped and untraced, and lists the processes. No job can run again. */
-void release_jobs(void) {
-  FOR_EACH(Job, job, jobs) job->is_paused = true;
+/*
+ * Leaves every thread stopped and untraced, and lists the processes. No process tree can run again.
+ */
+void release_trees(void) {
+  FOR_EACH(Tree, tree, trees) tree->is_paused = true;
   FOR_EACH(Thread, thread, threads) {
     if (thread->state == DEAD || thread->state == EXITED) continue;
     /* Otherwise the kernel would run the call before it delivers the signal. */
@@ -15,5 +17,5 @@ void release_jobs(void) {
     ptrace(PTRACE_DETACH, thread->tid, 0, 0);
   }
   FOR_EACH(Process, process, processes)
-    if (!process->has_ended) SEND(released, .job = process->job, .pid = process->pid);
+    if (!process->has_ended) SEND(released, .tree = process->tree, .pid = process->pid);
 }

@@ -1,9 +1,9 @@
 /*
- * The namespaces and the root folder of a run. They give jobs the same process IDs and paths on
- * every host, and keep them away from the host's processes and network. Everything is in memory,
- * and disappears with the supervisor.
+ * The namespaces and the root folder of a run. They give process trees the same process IDs and
+ * paths on every host, and keep them away from the host's processes and network. Everything is in
+ * memory, and disappears with the supervisor.
  */
-#include "machines.h"
+#include "jails.h"
 #include <libgen.h>
 #include <limits.h>
 #include <sched.h>
@@ -21,7 +21,7 @@ void write_text(const char *path, const char *text) {
   close(fd);
 }
 
-/* Every user is root inside, so that jobs behave the same for all. */
+/* Every user is root inside, so that process trees behave the same for all. */
 void become_root(void) {
   char users[32], groups[32];
   snprintf(users, sizeof users, "0 %d 1", geteuid());
@@ -74,7 +74,7 @@ void create_parents(const char *path) {
   }
 }
 
-/* Shows a file or folder of the host to the jobs, at the absolute path `target`. */
+/* Shows a file or folder of the host to the process trees, at the absolute path `target`. */
 void bind_into_sandbox(const char *source, const char *target) {
   char path[PATH_MAX];
   struct stat file;
@@ -87,8 +87,8 @@ void bind_into_sandbox(const char *source, const char *target) {
 }
 
 /*
- * If schism runs as root, a job owns the host's devices and kernel settings, even from a user
- * namespace.
+ * If schism runs as root, a process tree owns the host's devices and kernel settings, even from a
+ * user namespace.
  */
 static void bind_read_only(const char *source, const char *target) {
   char path[PATH_MAX];

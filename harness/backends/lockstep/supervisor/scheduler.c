@@ -1,5 +1,5 @@
 /* Holds and wakes threads, draws the next one to run, and advances the clock when none can run. */
-#include "machines.h"
+#include "jails.h"
 
 uint64_t schedule_random;
 
@@ -42,7 +42,7 @@ WaitResult wait_for(Thread *thread, ThreadState what, long deadline) {
 }
 
 static bool is_frozen(const Thread *thread) {
-  return thread->process->is_stopped || thread->process->job->is_paused;
+  return thread->process->is_stopped || thread->process->tree->is_paused;
 }
 
 /* One `poll` asks for all threads at once. */
@@ -71,7 +71,7 @@ static void wake_threads_with_ready_files(void) {
 
 /* Wakes every thread that can go on. Returns the time of the next deadline or timer. */
 static long wake_due_threads(void) {
-  feed_jobs();
+  feed_trees();
   long next = fire_timers();
   next = earlier(next, move_packets());
   wake_threads_with_ready_files();
@@ -109,7 +109,7 @@ static bool can_any_thread_run(void) {
 long run_until(long limit) {
   for (must_pause = false;;) {
     forget_dead_threads();
-    if (report_ended_jobs()) must_pause = true;
+    if (report_ended_trees()) must_pause = true;
     long next = wake_due_threads();
     if (must_pause || now() >= limit) return can_any_thread_run() ? now() : next;
     Thread *thread = draw_thread();

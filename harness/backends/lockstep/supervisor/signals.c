@@ -38,7 +38,7 @@ static void refuse_outside_signal(const Thread *thread, const siginfo_t *info) {
   if ((info->si_code != SI_USER && info->si_code != SI_TKILL) || info->si_pid != 0) return;
   char reason[64];
   snprintf(reason, sizeof reason, "got signal %d from outside the run", info->si_signo);
-  give_up_after_turn(thread->process->job, reason);
+  give_up_after_turn(thread->process->tree, reason);
 }
 
 /* Call this when ptrace reports a signal. */
@@ -51,7 +51,7 @@ void check_signal_stop(const Thread *thread, int signal) {
    * The default action of SIGTSTP, SIGTTIN or SIGTTOU has stopped the process, and the next turn
    * would continue it.
    */
-  else if (errno == EINVAL) give_up_after_turn(thread->process->job, NO_JOB_CONTROL);
+  else if (errno == EINVAL) give_up_after_turn(thread->process->tree, NO_JOB_CONTROL);
 }
 
 /* Reads the n-th signal in the queue of a thread, or in that of its process. */
@@ -117,13 +117,13 @@ static bool is_target(const Thread *sender, const Process *process) {
     return thread && thread->process == process;
   }
   if (target > 0) return process->pid == target;
-  if (target == -1) return process != sender->process && process->job == sender->process->job;
+  if (target == -1) return process != sender->process && process->tree == sender->process->tree;
   return getpgid(process->pid) == (target ? -target : getpgid(sender->tid));
 }
 
 /*
- * In the kernel, `kill(-1)` would reach all nodes. Here it reaches only the sender's job, as in a
- * container.
+ * In the kernel, `kill(-1)` would reach all nodes. Here it reaches only the sender's process tree,
+ * as in a container.
  */
 static void signal_all_others(Thread *sender, int signal) {
   long result = -ESRCH;

@@ -21,7 +21,7 @@ void select_node_clock(const Node *node) {
 /* A thread may wait for a time on the wall clock. Its handler computes the deadline again. */
 static void wake_sleepers(const Node *node) {
   FOR_EACH(Thread, thread, threads)
-    if (thread->process->job->node == node && thread->deadline != NEVER) wake(thread);
+    if (thread->process->tree->node == node && thread->deadline != NEVER) wake(thread);
 }
 
 void set_clock_offset(Node *node, long offset) {

@@ -51,11 +51,11 @@
 #define MAX_NODES 256
 
 /*
- * The folder that jobs see as `/`. It is a tmpfs that covers /sys, in this run's mount namespace
- * only.
+ * The folder that process trees see as `/`. It is a tmpfs that covers /sys, in this run's mount
+ * namespace only.
  */
 #define SANDBOX "/sys"
-/* The file behind the shared memory, as jobs see it. */
+/* The file behind the shared memory, as process trees see it. */
 #define CLOCK_FILE "/dev/.clock"
 
 #define LENGTH(array) (sizeof(array) / sizeof *(array))
@@ -75,18 +75,18 @@ typedef struct {
   long strobe_offset, strobe_period; /* it is that much further ahead in every other period */
 } Skew;
 
-/* A machine of the cluster. */
+/* A node of the cluster. */
 typedef struct {
   Skew skew;
-  struct Machine *machine; /* NULL for programs, which share the sandbox (machines.h) */
+  struct Jail *jail; /* NULL for programs, which share the sandbox (jails.h) */
 } Node;
 
 /*
- * A command that schism has started, with all its descendants. It ends when its first process ends,
- * as a container does.
+ * A process tree: a command that schism has started, with all its descendants. It ends when its
+ * first process ends, as a container does.
  */
-typedef struct Job {
-  struct Job *next;
+typedef struct Tree {
+  struct Tree *next;
   int id;
   Node *node;
   pid_t first_pid;
@@ -98,7 +98,7 @@ typedef struct Job {
   size_t reported_backlog;
   int outputs[2]; /* the read ends of its standard output and error, to keep the pipes open */
   ino_t output_inodes[2];
-} Job;
+} Tree;
 
 /* The kernel's form of `struct sigaction`. */
 typedef struct {
@@ -109,12 +109,12 @@ typedef struct Process {
   struct Process *next;
   pid_t pid;
   int pidfd;
-  Job *job;
+  Tree *tree;
   bool has_ended;
   bool is_stopped; /* by SIGSTOP */
   bool has_signalfd;
   SignalAction segv_action;
-  bool is_killed;    /* by SIGKILL from the supervisor or a job, and not from outside */
+  bool is_killed;    /* by SIGKILL from the supervisor or a process tree, and not from outside */
   bool is_signalled; /* by the `kill` that is running */
   uid_t user;        /* as the process believes (users.c) */
   gid_t group;
@@ -198,23 +198,23 @@ void create_sandbox(void);
 void bind_into_sandbox(const char *source, const char *target);
 static inline long now(void) { return clock_page->now; }
 
-/* jobs.c */
-extern Job *jobs;
-void start_job(int id, Node *node, char *const argv[], char *const env[], const char *folder);
-Job *find_job(int id);
-void signal_job(Job *job, int signal);
-void feed_jobs(void);
-bool report_ended_jobs(void);
-void give_up_after_turn(Job *job, const char *reason);
+/* trees.c */
+extern Tree *trees;
+void start_tree(int id, Node *node, char *const argv[], char *const env[], const char *folder);
+Tree *find_tree(int id);
+void signal_tree(Tree *tree, int signal);
+void feed_trees(void);
+bool report_ended_trees(void);
+void give_up_after_turn(Tree *tree, const char *reason);
 void give_up(Thread *thread, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* release.c */
-void release_jobs(void);
+void release_trees(void);
 
 /* threads.c */
 extern Thread *threads;
 extern Process *processes;
-Thread *add_thread(pid_t tid, Process *parent, Job *job);
+Thread *add_thread(pid_t tid, Process *parent, Tree *tree);
 Thread *find_thread(pid_t tid);
 int await_stop(Thread *thread);
 void await_end(Process *process);
@@ -361,7 +361,7 @@ void finish_creation(void);
 #define MEMORY_KB (8L << 20)
 #define FREE_KB (6L << 20)
 Handler handle_getrandom, handle_host_query;
-void draw_random_bytes(Job *job, char *bytes, size_t size);
+void draw_random_bytes(Tree *tree, char *bytes, size_t size);
 long write_random_bytes(Thread *thread, long address, size_t size);
 
 /* procfs.c */

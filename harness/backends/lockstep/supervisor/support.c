@@ -3,8 +3,8 @@
 #include <stdarg.h>
 
 /*
- * Ends the supervisor, and with it every job. For errors of the supervisor or the host, never for
- * those of a job.
+ * Ends the supervisor, and with it every process tree. For errors of the supervisor or the host,
+ * never for those of a process tree.
  */
 _Noreturn void fail(const char *format, ...) {
   int error = errno;

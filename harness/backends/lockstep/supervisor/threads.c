@@ -2,10 +2,10 @@
  * The lists of threads and processes, and what happens when they end. All threads but the running
  * one are stopped by ptrace.
  */
-#include "machines.h"
+#include "jails.h"
 #include <sys/prctl.h>
 
-/* For each job. They protect the host from a fork bomb. */
+/* For each process tree. They protect the host from a fork bomb. */
 #define MAX_PROCESSES 500
 #define MAX_THREADS 10000
 
@@ -24,15 +24,15 @@ Thread *find_thread(pid_t tid) {
   return NULL;
 }
 
-static Process *add_process(pid_t pid, const Process *parent, Job *job) {
+static Process *add_process(pid_t pid, const Process *parent, Tree *tree) {
   Process *process = resize(NULL, sizeof *process);
-  *process = (Process){.next = processes, .pid = pid, .job = job};
+  *process = (Process){.next = processes, .pid = pid, .tree = tree};
   process->has_signalfd = parent && parent->has_signalfd;
   if (parent) process->segv_action = parent->segv_action;
-  const Machine *machine = job->node->machine;
-  if (machine) {
-    process->user = parent ? parent->user : machine->user;
-    process->group = parent ? parent->group : machine->group;
+  const Jail *jail = tree->node->jail;
+  if (jail) {
+    process->user = parent ? parent->user : jail->user;
+    process->group = parent ? parent->group : jail->group;
   }
   process->pidfd = syscall(SYS_pidfd_open, pid, 0);
   if (process->pidfd < 0) fail("cannot open a pidfd, which needs Linux 5.6");
@@ -40,23 +40,23 @@ static Process *add_process(pid_t pid, const Process *parent, Job *job) {
 }
 
 /*
- * Adds a thread that `parent` has created, or with `parent` NULL the first thread of a job. It may
- * be a new process.
+ * Adds a thread that `parent` has created, or with `parent` NULL the first thread of a process
+ * tree. It may be a new process.
  */
-Thread *add_thread(pid_t tid, Process *parent, Job *job) {
+Thread *add_thread(pid_t tid, Process *parent, Tree *tree) {
   bool is_sibling = parent && syscall(SYS_tgkill, parent->pid, tid, 0) == 0;
   Thread *thread = resize(NULL, sizeof *thread);
   *thread = (Thread){.next = threads, .tid = tid, .deadline = NEVER};
   thread->may_have_signal = true;
-  thread->process = is_sibling ? parent : add_process(tid, parent, job);
+  thread->process = is_sibling ? parent : add_process(tid, parent, tree);
   return threads = thread;
 }
 
-/* Gives up the thread's job if it has too many threads or processes. */
+/* Gives up the thread's process tree if it has too many threads or processes. */
 void enforce_thread_limits(Thread *thread) {
   int thread_count = 0, process_count = 0;
   FOR_EACH(Thread, other, threads) {
-    if (other->process->job != thread->process->job || other->state == DEAD) continue;
+    if (other->process->tree != thread->process->tree || other->state == DEAD) continue;
     thread_count++;
     process_count += other->tid == other->process->pid;
   }
@@ -91,13 +91,13 @@ static void end_process(Process *process, int status) {
   close(process->pidfd);
   remove_timers(process, false);
   end_vfork(process->pid);
-  if (process->pid == process->job->first_pid) process->job->status = status;
+  if (process->pid == process->tree->first_pid) process->tree->status = status;
   /*
-   * The parent gets SIGCHLD. Telling all processes of the job is simpler than following adoptions,
+   * The parent gets SIGCHLD. Telling the whole process tree is simpler than following adoptions,
    * and does no harm.
    */
   FOR_EACH(Process, other, processes)
-    if (other->job == process->job && !other->has_ended) notice_signal(other, SIGCHLD);
+    if (other->tree == process->tree && !other->has_ended) notice_signal(other, SIGCHLD);
 }
 
 /* The kernel reports the end of a main thread last, so that is the end of the process. */
@@ -106,12 +106,12 @@ static void record_death(Thread *thread, int status) {
   Process *process = thread->process;
   if (thread->tid != process->pid) return;
   bool is_unexplained = WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL && !process->is_killed &&
-                        process->job->status < 0;
+                        process->tree->status < 0;
   end_process(process, status);
   /* No replay would repeat this death, so it must not look like a crash of the program. */
   if (is_unexplained)
     give_up_after_turn(
-        process->job,
+        process->tree,
         "was killed from outside the run, perhaps because the host ran out of memory");
 }
 

@@ -78,7 +78,7 @@ static int find_eventfd(const Process *process, long id) {
  */
 static bool move_to_copy(Timer *timer) {
   FOR_EACH(Process, process, processes) {
-    int fd = process->job == timer->process->job && !process->has_ended
+    int fd = process->tree == timer->process->tree && !process->has_ended
                  ? find_eventfd(process, timer->id)
                  : -1;
     if (fd < 0) continue;

@@ -2,7 +2,7 @@
  * Reading and writing. A thread is held until its descriptor is ready, and then the kernel runs the
  * call.
  */
-#include "machines.h"
+#include "jails.h"
 #include <limits.h>
 #include <stddef.h>
 #include <sys/socket.h>
@@ -95,7 +95,7 @@ static void read_random_device(Thread *thread) {
   size_t size = measure_buffers(thread), filled = 0;
   for (size_t copied = 1; filled < size && copied > 0; filled += copied) {
     size_t wanted = size - filled < MAX_PART ? size - filled : MAX_PART;
-    draw_random_bytes(thread->process->job, part, wanted);
+    draw_random_bytes(thread->process->tree, part, wanted);
     copied = fill_buffers(thread, filled, part, wanted);
   }
   answer(thread, filled > 0 || size == 0 ? (long)filled : -EFAULT);
@@ -162,19 +162,20 @@ void handle_read(Thread *thread) {
 }
 
 /*
- * Returns 1 or 2 if the file is the standard output or error of the thread's job, and otherwise 0.
+ * Returns 1 or 2 if the file is the standard output or error of the thread's process tree, and
+ * otherwise 0.
  */
-static int find_job_output(const Thread *thread, const struct stat *file) {
+static int find_tree_output(const Thread *thread, const struct stat *file) {
   for (int fd = 1; fd <= 2; fd++)
-    if (S_ISFIFO(file->st_mode) && file->st_ino == thread->process->job->output_inodes[fd - 1])
+    if (S_ISFIFO(file->st_mode) && file->st_ino == thread->process->tree->output_inodes[fd - 1])
       return fd;
   return 0;
 }
 
-static void write_job_output(Thread *thread, int fd) {
+static void write_tree_output(Thread *thread, int fd) {
   size_t sent = 0, size;
   while (sent < MAX_WRITE && (size = read_buffers(thread, sent, part, MAX_OUTPUT_PART)) > 0) {
-    SEND(output, .job = thread->process->job, .fd = fd, .bytes = {part, size});
+    SEND(output, .tree = thread->process->tree, .fd = fd, .bytes = {part, size});
     if (fd == 1) add_to_digest(part, size);
     sent += size;
   }
@@ -209,8 +210,8 @@ static void write_in_parts(Thread *thread, const Target *target, size_t total) {
 static void write_to(Thread *thread, const Target *target) {
   if (S_ISREG(target->file.st_mode)) return note_file_write(&target->file);
   thread->vain_polls = 0;
-  int fd = find_job_output(thread, &target->file);
-  if (fd) return write_job_output(thread, fd);
+  int fd = find_tree_output(thread, &target->file);
+  if (fd) return write_tree_output(thread, fd);
   if (S_ISSOCK(target->file.st_mode) && refuse_datagram(thread, target->copy)) return;
   if (!may_block(thread, target)) return;
   size_t size = measure_buffers(thread);

@@ -46,7 +46,7 @@ static void count_step(Thread *thread, const char *name) {
   long step[] = {now(), thread->tid, thread->registers.orig_rax};
   add_to_digest(step, sizeof step);
   if (trace)
-    fprintf(trace, "%ld %d %d %s %016lx\n", now(), thread->process->job->id, thread->tid, name,
+    fprintf(trace, "%ld %d %d %s %016lx\n", now(), thread->process->tree->id, thread->tid, name,
             digest);
 }
 
@@ -74,7 +74,7 @@ static bool enter_call(Thread *thread) {
 static void adopt_child(Thread *parent, bool is_vfork) {
   unsigned long tid;
   if (ptrace(PTRACE_GETEVENTMSG, parent->tid, 0, &tid)) return;
-  await_stop(add_thread(tid, parent->process, parent->process->job));
+  await_stop(add_thread(tid, parent->process, parent->process->tree));
   enforce_thread_limits(parent);
   if (!is_vfork || parent->state == DEAD) return;
   parent->state = WAITS_FOR_VFORK;
@@ -97,8 +97,8 @@ static bool receive_signal(Thread *thread, int signal) {
 }
 
 /*
- * The clock is writable, because each reading advances it. A wild pointer in one job must not
- * change the time of all.
+ * The clock is writable, because each reading advances it. A wild pointer in one process tree must
+ * not change the time of all.
  */
 static void guard_clock(Thread *thread, ClockPage before) {
   ClockPage after = *clock_page;
@@ -130,7 +130,7 @@ static bool resume(Thread *thread) {
 
 /* Runs a thread until it is held, yields, ends or has used its steps. */
 void take_turn(Thread *thread) {
-  select_node_clock(thread->process->job->node);
+  select_node_clock(thread->process->tree->node);
   thread->is_urgent = false;
   thread->yields = false;
   long end = now() + MAX_TURN_TIME;

@@ -37,7 +37,10 @@ static bool starves_clock(Thread *thread, long used) {
   return used - thread->window.used >= SPINS_PER_WINDOW * spin_limit;
 }
 
-/* Called at each tick while the supervisor waits for a thread. Gives up its job if it is stuck. */
+/*
+ * Called at each tick while the supervisor waits for a thread. Gives up its process tree if it is
+ * stuck.
+ */
 void check_progress(Thread *thread) {
   static struct {
     long step, used;

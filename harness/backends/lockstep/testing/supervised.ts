@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { seconds } from '../../../base/clock.ts'
 import { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from '../build.ts'
-import { type JobSpec, type SupervisedJob, Supervisor } from '../supervisor.ts'
+import { type ProcessTree, Supervisor, type TreeSpec } from '../supervisor.ts'
 
 const SYSTEM_FOLDERS = ['/bin', '/etc', '/lib', '/lib64', '/opt', '/sbin', '/usr'].filter(
   existsSync,
@@ -12,11 +12,11 @@ const ENV = { PATH: '/usr/local/bin:/usr/bin:/bin', LD_PRELOAD: '/dev/.preload.s
 
 export const SANITIZERS = ['-g', '-fsanitize=address,undefined', '-fno-sanitize-recover=all']
 
-export interface SupervisedOptions extends Partial<Omit<JobSpec, 'argv'>> {
+export interface SupervisedOptions extends Partial<Omit<TreeSpec, 'argv'>> {
   /** Replaces the supervisor, for example with a script that starts it. */
   readonly executable?: string
-  /** Whether the job runs on a machine, as a real server does. It is then user 70 of group 80. */
-  readonly hasMachine?: boolean
+  /** Whether the process tree runs in a jail, as a real server does. It is then user 70 of group 80. */
+  readonly hasJail?: boolean
   readonly seed?: number
   readonly spinLimitMs?: number
   readonly traceFile?: string
@@ -25,18 +25,18 @@ export interface SupervisedOptions extends Partial<Omit<JobSpec, 'argv'>> {
   /** Pairs of a path on the host and its path in the sandbox. The host's system folders are always there. */
   readonly mounts?: readonly (readonly [string, string])[]
   /** Called at time 0, to schedule input or faults. */
-  onStart?(job: SupervisedJob, supervisor: Supervisor, clock: Scheduler): void
+  onStart?(tree: ProcessTree, supervisor: Supervisor, clock: Scheduler): void
   onOutput?(text: string, supervisor: Supervisor): void
 }
 
 export interface SupervisedResult {
   readonly output: string
   readonly errors: string
-  /** The exit code, or the signal that killed the job. */
+  /** The exit code, or the signal that killed the process tree. */
   readonly exit: number | NodeJS.Signals | null
-  /** Why the supervisor gave the job up, if it did. */
+  /** Why the supervisor gave the process tree up, if it did. */
   readonly stuck: string | undefined
-  /** The virtual time at which the job ended. */
+  /** The virtual time at which the process tree ended. */
   readonly ns: number
   readonly digest: string
 }
@@ -51,12 +51,12 @@ export const runSupervised = async (
   const supervisor = await Supervisor.start(clock, { ...options, executable, seed })
   for (const folder of SYSTEM_FOLDERS) supervisor.bind(folder, folder)
   for (const [source, target] of mounts) supervisor.bind(source, target)
-  if (options.hasMachine) supervisor.createMachine(0, 'machine', { user: 70, group: 80 })
+  if (options.hasJail) supervisor.createJail(0, 'jail', { user: 70, group: 80 })
 
   const printed = { 1: '', 2: '' }
   let stuck: string | undefined
   const ended = new Promise<SupervisedResult['exit']>((resolve) => {
-    const job = supervisor.startJob(
+    const tree = supervisor.startTree(
       { node: 0, env: ENV, folder: '/tmp', ...options, argv },
       {
         onOutput: (fd, bytes) => {
@@ -69,7 +69,7 @@ export const runSupervised = async (
         onExit: (code, signal) => resolve(code ?? signal),
       },
     )
-    options.onStart?.(job, supervisor, clock)
+    options.onStart?.(tree, supervisor, clock)
   })
   const exit = await clock.run(ended).finally(async () => {
     const complaints = await supervisor.close()

@@ -24,7 +24,7 @@ export const withTwoNodes = async <T>(work: (nodes: TestNodes) => Promise<T>): P
   const run = (node: string, script: string) =>
     new Promise<string>((resolve) => {
       let output = ''
-      supervisor.startJob(
+      supervisor.startTree(
         { node: names.indexOf(node), argv: ['sh', '-c', script], env: ENV, folder: '/tmp' },
         {
           onOutput: (_, bytes) => (output += bytes),

@@ -23,8 +23,8 @@ typedef struct {
   long now;       /* ns since the start of the run */
   long wall_base; /* the wall clock of the running node when `now` is 0, in ns since 1970 */
   long readings;  /* how often the running thread has read the clock since its last step */
-  long drift_rate,
-      drift_start; /* from that time on, the wall clock gains this many ns in 2^32 ns */
+  /* From `drift_start` on, the wall clock gains `drift_rate` ns in 2^32 ns. */
+  long drift_rate, drift_start;
 } ClockPage;
 
 /* Returns by how much a clock is ahead of `now`. */

@@ -1,6 +1,6 @@
 /*
  * Test cases for the emulated system calls. A `CASE` must hold under the supervisor and on the real
- * kernel, which is the oracle. A `VIRTUAL_CASE` holds only under the supervisor. A `JOB` runs
+ * kernel, which is the oracle. A `VIRTUAL_CASE` holds only under the supervisor. A `SOLO_CASE` runs
  * alone, and calls.lockstep.test.ts judges its end.
  */
 #pragma once
@@ -43,7 +43,7 @@ void add_case(const char *file, const char *name, Kind kind, void (*run)(void));
   static void name(void)
 #define CASE(name) DEFINE(name, EVERYWHERE)
 #define VIRTUAL_CASE(name) DEFINE(name, VIRTUAL)
-#define JOB(name) DEFINE(name, ALONE)
+#define SOLO_CASE(name) DEFINE(name, ALONE)
 
 /*
  * Makes exactly this system call, where libc might choose another. Returns a negative error number

@@ -105,4 +105,4 @@ CASE(a_robust_mutex_passes_on_when_its_owner_dies) {
   EQUAL(pthread_mutex_lock(robust), EOWNERDEAD);
 }
 
-JOB(use_priority_inheritance) { SYS(futex, &word, FUTEX_LOCK_PI_PRIVATE, 0, NULL); }
+SOLO_CASE(use_priority_inheritance) { SYS(futex, &word, FUTEX_LOCK_PI_PRIVATE, 0, NULL); }

@@ -64,7 +64,7 @@ VIRTUAL_CASE(calls_that_would_bypass_the_supervisor_are_missing) {
 }
 
 /* Prints one line for each source that differs between two runs on a real machine. */
-JOB(print_sources_of_chance) {
+SOLO_CASE(print_sources_of_chance) {
   const char *files[] = {"/proc/sys/kernel/random/uuid",
                          "/proc/uptime",
                          "/proc/stat",

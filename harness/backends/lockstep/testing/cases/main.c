@@ -1,6 +1,6 @@
 /*
- * Usage: cases native|virtual SUBJECT.c, or cases job NAME. Each case runs in its own process. Only
- * failures are printed.
+ * Usage: cases native|virtual SUBJECT.c, or cases solo NAME. Each case runs in its own process.
+ * Only failures are printed.
  */
 #include "cases.h"
 
@@ -97,10 +97,10 @@ static int run_with_time_limit(void (*run)(void)) {
 int main(int argc, char **argv) {
   if (argc != 3) return 2;
   is_virtual = strcmp(argv[1], "native");
-  bool is_job = !strcmp(argv[1], "job");
+  bool is_solo = !strcmp(argv[1], "solo");
   int passed = 0;
   for (int i = 0; i < case_count; i++) {
-    if (is_job && !strcmp(cases[i].name, argv[2])) {
+    if (is_solo && !strcmp(cases[i].name, argv[2])) {
       cases[i].run();
       return 0;
     }

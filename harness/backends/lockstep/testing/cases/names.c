@@ -10,7 +10,7 @@ static long size_of(const char *path) {
 }
 
 /* Needs the files 1 to 6, and makes only changes that a power failure can undo. */
-JOB(change_files_by_each_call) {
+SOLO_CASE(change_files_by_each_call) {
   int folder = open(".", O_RDONLY);
   CHECK(SYS(open, "1", O_WRONLY | O_TRUNC) > 0 && size_of("1") == 0);
   int fd = SYS(openat, folder, "new", O_WRONLY | O_CREAT | O_EXCL, 0600);

@@ -116,32 +116,32 @@ static void print_id_and_sleep(void) {
   sleep(1);
 }
 
-JOB(die_of_sigterm) { print_id_and_sleep(); }
+SOLO_CASE(die_of_sigterm) { print_id_and_sleep(); }
 
-JOB(catch_sigterm) {
+SOLO_CASE(catch_sigterm) {
   catch_signal(SIGTERM, 0);
   print_id_and_sleep();
 }
 
-JOB(wait_for_sigterm) {
+SOLO_CASE(wait_for_sigterm) {
   sigset_t set = block_signal(SIGTERM);
   print_id_and_sleep();
   sigwaitinfo(&set, NULL);
 }
 
-JOB(read_sigterm) {
+SOLO_CASE(read_sigterm) {
   sigset_t set = block_signal(SIGTERM);
   int fd = signalfd(-1, &set, SFD_NONBLOCK);
   print_id_and_sleep();
   read(fd, &(struct signalfd_siginfo){0}, sizeof(struct signalfd_siginfo));
 }
 
-JOB(wait_for_a_stop) { waitpid(LATER(raise(SIGSTOP)), NULL, WUNTRACED); }
+SOLO_CASE(wait_for_a_stop) { waitpid(LATER(raise(SIGSTOP)), NULL, WUNTRACED); }
 
-/* Linux discards SIGTSTP in the job's first group, because that group is an orphan. */
-JOB(stop_with_sigtstp) { reap(CHILD(setpgid(0, 0); raise(SIGTSTP))); }
+/* Linux discards SIGTSTP in the process tree's first group, because that group is an orphan. */
+SOLO_CASE(stop_with_sigtstp) { reap(CHILD(setpgid(0, 0); raise(SIGTSTP))); }
 
-JOB(kill_all) {
+SOLO_CASE(kill_all) {
   pid_t child = CHILD(pause());
   EQUAL(kill(-1, SIGKILL), 0);
   EQUAL(reap(child), -SIGKILL);

@@ -77,7 +77,7 @@ VIRTUAL_CASE(the_cycle_counter_counts_virtual_nanoseconds) {
   CHECK(labs((long)__builtin_ia32_rdtsc() - read_ns(CLOCK_MONOTONIC)) < MS);
 }
 
-VIRTUAL_CASE(the_run_begins_in_2030_and_no_job_can_set_the_clock) {
+VIRTUAL_CASE(the_run_begins_in_2030_and_no_tree_can_set_the_clock) {
   EQUAL(time(NULL) / 100, START_OF_2030 / 100);
   TAKES(50 * 1000L, sleep(50));
   /* Without the filter, the bad address would give EFAULT. */

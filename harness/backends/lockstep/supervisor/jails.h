@@ -1,41 +1,39 @@
 /*
- * What real servers need beyond programs: a machine for each node, and a network between the
- * machines.
+ * What real servers need beyond programs: a jail for each node, and a network between the
+ * jails.
  */
 #pragma once
 #include "supervisor.h"
 #include <netinet/in.h>
 
-/*
- * Node n has the address 10.0.0.(n + 1). On each machine, the whole subnet leads to the supervisor.
- */
+/* Node n has the address 10.0.0.(n + 1). In each jail, the whole subnet leads to the supervisor. */
 #define SUBNET 0x0a000000
 #define SUBNET_BITS 24
 
-/* Three ports of every machine belong to the supervisor. */
+/* Three ports of every jail belong to the supervisor. */
 #define RELAY_PORT 65535  /* accepts the connections to other nodes */
 #define SILENT_PORT 65534 /* never answers */
 #define CLOSED_PORT 65533 /* refuses every connection */
 
-typedef struct Machine {
+typedef struct Jail {
   char hostname[65];
   char root[64];
-  uid_t user; /* of a new job */
+  uid_t user; /* of a new process tree */
   gid_t group;
   int network, ipc; /* its namespaces */
   int relay_listener;
   unsigned used_ports;
-} Machine;
+} Jail;
 
 static inline uint32_t address_of(const Node *node) { return SUBNET + (node - nodes) + 1; }
 
-/* machines.c */
-void create_machine(Node *node, const char *hostname, const char *image, uid_t user, gid_t group);
-void mount_into_machine(const Node *node, const char *source, const char *target);
-void write_into_machine(const Node *node, const char *path, mode_t mode, Bytes content);
+/* jails.c */
+void create_jail(Node *node, const char *hostname, const char *image, uid_t user, gid_t group);
+void mount_into_jail(const Node *node, const char *source, const char *target);
+void write_into_jail(const Node *node, const char *path, mode_t mode, Bytes content);
 void renew_ipc(const Node *node);
-const char *enter_machine(const Node *node);
-const char *list_processes(const Job *job);
+const char *enter_jail(const Node *node);
+const char *list_processes(const Tree *tree);
 void signal_process(pid_t pid, int signal);
 
 /* interfaces.c */

@@ -1,4 +1,4 @@
-/** Turns a node's specification into a machine of the supervisor (`supervisor/machines.c`), as an engine turns it into a container. */
+/** Turns a node's specification into a jail of the supervisor (`supervisor/jails.c`), as an engine turns it into a container. */
 import {
   cpSync,
   existsSync,
@@ -17,11 +17,11 @@ import type { Peer } from '../../../plugin/members.ts'
 import { chooseDataFolder } from '../../shared/data-folder.ts'
 import { SDK_VARIABLE } from '../../shared/node/sdk-writer.ts'
 import { DATA_FOLDER, FIXED_VARIABLES } from '../program-sandbox.ts'
-import { type JobSpec, SANDBOX, type Supervisor } from '../supervisor.ts'
+import { SANDBOX, type Supervisor, type TreeSpec } from '../supervisor.ts'
 import { readTree } from './archive.ts'
 import type { ImageFiles } from './image-files.ts'
 
-export interface MachinePlan {
+export interface JailPlan {
   readonly peer: Peer
   readonly spec: NodeSpec
   /** The texts of `spec.files`. */
@@ -29,9 +29,9 @@ export interface MachinePlan {
   readonly image: ImageFiles
 }
 
-export interface Machine {
+export interface Jail {
   /** Starts the node. With another `argv`, it runs a command beside the node. */
-  readonly job: JobSpec
+  readonly tree: TreeSpec
   /** The node's root folder, as a path for this process. */
   readonly root: string
   /** The node's data folder, as a path for this process. */
@@ -42,7 +42,7 @@ export interface Machine {
   boot(): void
 }
 
-/** Shows a path of the sandbox on a machine. */
+/** Shows a path of the sandbox in a jail. */
 interface Mount {
   readonly path: string
   readonly target: string
@@ -55,11 +55,11 @@ export const NO_DATA_FOLDER = 'it has no data folder; give it a volume that no o
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
-/** The address of the machine with this index, as in `supervisor/machines.h`. */
+/** The address of the jail with this index, as in `supervisor/jails.h`. */
 export const addressOf = (index: number): string => `10.0.0.${index + 1}`
 
-/** The root folder of the machine with this index, as a path in the sandbox. */
-const locateRoot = (index: number): string => `/schism/machines/${index}/root`
+/** The root folder of the jail with this index, as a path in the sandbox. */
+const locateRoot = (index: number): string => `/schism/jails/${index}/root`
 
 /** The calls are synchronous, because virtual time would pass while a thread pool works. */
 export const emptyFolder = (folder: string): void => {
@@ -95,7 +95,7 @@ const findAccount = (
   return row
 }
 
-const findUser = ({ spec, image }: MachinePlan) => {
+const findUser = ({ spec, image }: JailPlan) => {
   const [name, group] = (spec.user ?? image.settings.User ?? '0').split(':') as [string, string?]
   const [, , uid = name, ownGroup = '0', , home = '/'] =
     findAccount(image, '/etc/passwd', name) ?? []
@@ -104,7 +104,7 @@ const findUser = ({ spec, image }: MachinePlan) => {
   return { uid: Number(uid), gid: Number(gid), home }
 }
 
-const formatHosts = (own: MachinePlan, all: readonly MachinePlan[]): string => {
+const formatHosts = (own: JailPlan, all: readonly JailPlan[]): string => {
   const extra = (own.spec.settings?.hosts ?? []).map((line) =>
     line.replace(/^([^:]*):(.*)/, '$2 $1'),
   )
@@ -115,7 +115,7 @@ const formatHosts = (own: MachinePlan, all: readonly MachinePlan[]): string => {
   return ['127.0.0.1 localhost', ...extra, ...nodes, ''].join('\n')
 }
 
-const chooseArgv = ({ spec: { argv, settings }, image }: MachinePlan): readonly string[] => {
+const chooseArgv = ({ spec: { argv, settings }, image }: JailPlan): readonly string[] => {
   const { Entrypoint = [], Cmd = [] } = image.settings
   return settings?.entryPoint === 'image'
     ? [...Entrypoint, ...(argv.length > 0 ? argv : Cmd)]
@@ -126,7 +126,7 @@ const chooseArgv = ({ spec: { argv, settings }, image }: MachinePlan): readonly 
 const filesWithSdk = new Map<string, boolean>()
 
 /** Whether a program that the node's command names has an Antithesis SDK compiled in, or is a script that uses one. */
-export const hasAntithesisSdk = (plan: MachinePlan): boolean => {
+export const hasAntithesisSdk = (plan: JailPlan): boolean => {
   const words = chooseArgv(plan).flatMap((word) => word.split(/[\s;&|'"]+/))
   const folders = [findWorkingFolder(plan), ...DEFAULT_PATH.split(':')]
   const paths = words.flatMap((word) => folders.map((folder) => resolve(folder, word)))
@@ -144,14 +144,14 @@ export const hasAntithesisSdk = (plan: MachinePlan): boolean => {
   )
 }
 
-const findWorkingFolder = ({ spec, image }: MachinePlan): string =>
+const findWorkingFolder = ({ spec, image }: JailPlan): string =>
   toAbsolute(spec.settings?.workingFolder ?? image.settings.WorkingDir ?? '/')
 
 const locateData = ({ name }: Peer): string => `${DATA_FOLDER}/${name}`
 
 /** Outer mounts come first, as in a container, because they would otherwise hide the inner ones. */
 const planMounts = (
-  { peer, spec, image }: MachinePlan,
+  { peer, spec, image }: JailPlan,
   node: number,
   data: string | undefined,
 ): readonly Mount[] => {
@@ -184,7 +184,7 @@ const planMounts = (
 const isNested = ({ target }: Mount, all: readonly Mount[]): boolean =>
   all.some((outer) => target.startsWith(`${outer.target}/`))
 
-const findData = ({ spec, image }: MachinePlan): string | undefined =>
+const findData = ({ spec, image }: JailPlan): string | undefined =>
   chooseDataFolder(spec, image.settings.Volumes)
 
 /**
@@ -192,7 +192,7 @@ const findData = ({ spec, image }: MachinePlan): string | undefined =>
  * to a shared volume inside it.
  * @throws EnvironmentError if disk faults would miss the node's data, or reach other files
  */
-const requireDisk = (plan: MachinePlan, all: readonly MachinePlan[]): string => {
+const requireDisk = (plan: JailPlan, all: readonly JailPlan[]): string => {
   const refuse = (why: string) =>
     new EnvironmentError(`disk faults cannot act on ${plan.peer.name}: ${why}`, 'unsupported')
   const data = findData(plan)
@@ -212,17 +212,17 @@ const requireDisk = (plan: MachinePlan, all: readonly MachinePlan[]): string => 
   return data
 }
 
-/** @param all the machines of the cluster, in the order of their indexes */
-export const createMachine = (
+/** @param all the jails of the cluster, in the order of their indexes */
+export const createJail = (
   supervisor: Supervisor,
-  plan: MachinePlan,
-  all: readonly MachinePlan[],
-): Machine => {
+  plan: JailPlan,
+  all: readonly JailPlan[],
+): Jail => {
   const { peer, spec, image } = plan
   const { hostname = peer.name } = spec.settings ?? {}
   const node = all.indexOf(plan)
   const { uid, gid, home } = findUser(plan)
-  supervisor.createMachine(node, hostname, { image: image.folder, user: uid, group: gid })
+  supervisor.createJail(node, hostname, { image: image.folder, user: uid, group: gid })
 
   const data = findData(plan)
   const mounts = planMounts(plan, node, data)
@@ -252,7 +252,7 @@ export const createMachine = (
   const folder = findWorkingFolder(plan)
   const owner = { name: peer.name, folder: locateData(peer) }
   return {
-    job: { node, argv: chooseArgv(plan), env, folder, owner },
+    tree: { node, argv: chooseArgv(plan), env, folder, owner },
     root: supervisor.toHostPath(locateRoot(node)),
     dataFolder: data && supervisor.toHostPath(locateData(peer)),
     locateDisk: () => resolve(locateRoot(node), `./${requireDisk(plan, all)}`),
@@ -266,11 +266,7 @@ export const createMachine = (
   }
 }
 
-const writeFiles = (
-  supervisor: Supervisor,
-  plan: MachinePlan,
-  all: readonly MachinePlan[],
-): void => {
+const writeFiles = (supervisor: Supervisor, plan: JailPlan, all: readonly JailPlan[]): void => {
   const node = all.indexOf(plan)
   const write = (path: string, content: string | Buffer, mode = 0o644): void =>
     supervisor.send('write_file', {

@@ -1,4 +1,4 @@
-/* The calls that the supervisor changes only on a machine: addresses and users. */
+/* The calls that the supervisor changes only in a jail: addresses and users. */
 #include "cases.h"
 #include <arpa/inet.h>
 
@@ -37,7 +37,7 @@ static void expect_ids(long user, long group) {
   CHECK(users[1] == user && groups[1] == group);
 }
 
-JOB(change_user) {
+SOLO_CASE(change_user) {
   expect_ids(70, 80);
   CHECK(!SYS(setgroups, 0, NULL) && SYS(getgroups, 0, NULL) == 0);
   CHECK(!SYS(setgid, 1) && !SYS(setuid, 2));
@@ -48,7 +48,7 @@ JOB(change_user) {
   EQUAL(reap(CHILD(expect_ids(6, 5))), 0);
 }
 
-/* The job's machine has the address 10.0.0.1. */
+/* The process tree's jail has the address 10.0.0.1. */
 #define TO(host) (&(struct sockaddr_in){AF_INET, htons(9), {inet_addr(host)}})
 #define ADDRESS_SIZE sizeof(struct sockaddr_in)
 
@@ -62,16 +62,20 @@ CASE(a_program_finds_its_address_with_a_datagram_socket) {
   connect(open_udp(0), (void *)TO("10.255.255.255"), ADDRESS_SIZE);
 }
 
-JOB(send_multicast) { sendto(open_udp(0), "", 0, 0, (void *)TO("239.1.1.1"), ADDRESS_SIZE); }
-JOB(send_broadcast) { sendto(open_udp(1), "", 0, 0, (void *)TO("255.255.255.255"), ADDRESS_SIZE); }
-JOB(connect_to_broadcast) { connect(open_udp(1), (void *)TO("10.255.255.255"), ADDRESS_SIZE); }
+SOLO_CASE(send_multicast) { sendto(open_udp(0), "", 0, 0, (void *)TO("239.1.1.1"), ADDRESS_SIZE); }
+SOLO_CASE(send_broadcast) {
+  sendto(open_udp(1), "", 0, 0, (void *)TO("255.255.255.255"), ADDRESS_SIZE);
+}
+SOLO_CASE(connect_to_broadcast) {
+  connect(open_udp(1), (void *)TO("10.255.255.255"), ADDRESS_SIZE);
+}
 
-JOB(join_group) {
+SOLO_CASE(join_group) {
   struct ip_mreq group = {{inet_addr("239.1.1.1")}};
   setsockopt(open_udp(0), IPPROTO_IP, IP_ADD_MEMBERSHIP, &group, sizeof group);
 }
 
-JOB(send_batch) {
+SOLO_CASE(send_batch) {
   struct mmsghdr batch[] = {{{TO("10.0.0.1"), ADDRESS_SIZE}}, {{TO("239.1.1.1"), ADDRESS_SIZE}}};
   EQUAL(SYS(sendmmsg, open_udp(0), batch, 1, 0), -ENOSYS);
   SYS(sendmmsg, open_udp(0), batch, 2, 0);

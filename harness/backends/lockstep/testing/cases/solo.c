@@ -20,52 +20,52 @@ static void *append_own_letter(void *unused) {
   return unused;
 }
 
-JOB(race) {
+SOLO_CASE(race) {
   pthread_t racers[3];
   for (int i = 0; i < 3; i++) racers[i] = start_thread(append_own_letter);
   for (int i = 0; i < 3; i++) pthread_join(racers[i], NULL);
   puts(order);
 }
 
-JOB(spin) {
+SOLO_CASE(spin) {
   for (;;) continue;
 }
 
-JOB(poll_for_file) {
+SOLO_CASE(poll_for_file) {
   struct stat file;
   for (long polls = 1; stat("missing", &file); polls++)
     if (polls % 1000 == 0) sched_getaffinity(0, sizeof(cpu_set_t), &(cpu_set_t){0});
 }
 
-JOB(open_fifo_without_writer) {
+SOLO_CASE(open_fifo_without_writer) {
   mkfifo("fifo", 0600);
   open("fifo", O_RDONLY);
 }
 
-JOB(fork_for_ever) {
+SOLO_CASE(fork_for_ever) {
   for (;;) fork();
 }
 
-JOB(turn_clock_back) {
+SOLO_CASE(turn_clock_back) {
   CLOCK_PAGE[0] = -1;
   sched_yield();
 }
 
-JOB(change_wall_clock) {
+SOLO_CASE(change_wall_clock) {
   CLOCK_PAGE[1] = 0;
   sched_yield();
 }
 
-JOB(overwrite_vdso) { VDSO[0] = 0; }
+SOLO_CASE(overwrite_vdso) { VDSO[0] = 0; }
 
-JOB(flood) {
+SOLO_CASE(flood) {
   static char block[4 << 20];
   for (int i = 0; i < 20; i++) EQUAL(write(2, block, sizeof block), sizeof block);
   write(1, "done", 4);
   sleep(1);
 }
 
-JOB(list_descriptors) {
+SOLO_CASE(list_descriptors) {
   for (int fd = 0; fd < 100; fd++)
     if (fcntl(fd, F_GETFD) >= 0) printf("%d ", fd);
 }

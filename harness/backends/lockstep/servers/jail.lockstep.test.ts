@@ -1,4 +1,4 @@
-/** The files of a machine. No job runs: the tests look at the machine's root folder from outside. */
+/** The files of a jail. No process tree runs: the tests look at the jail's root folder from outside. */
 import {
   existsSync,
   mkdirSync,
@@ -15,16 +15,16 @@ import type { NodeSpec } from '../../../plugin/container.ts'
 import { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from '../build.ts'
 import { Supervisor } from '../supervisor.ts'
-import { createMachine, type MachinePlan } from './machine.ts'
+import { createJail, type JailPlan } from './jail.ts'
 
 const createFolder = (): string => {
-  const folder = mkdtempSync(join(tmpdir(), 'schism-machine-'))
+  const folder = mkdtempSync(join(tmpdir(), 'schism-jail-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   return folder
 }
 
-/** The image has only the file /old/file, and declares the volume /data. A second machine mounts the volume `shared`. */
-const startMachine = async (spec: Omit<NodeSpec, 'argv'>, executable?: string) => {
+/** The image has only the file /old/file, and declares the volume /data. A second jail mounts the volume `shared`. */
+const startJail = async (spec: Omit<NodeSpec, 'argv'>, executable?: string) => {
   const folder = createFolder()
   mkdirSync(join(folder, 'old'))
   writeFileSync(join(folder, 'old/file'), '')
@@ -37,24 +37,24 @@ const startMachine = async (spec: Omit<NodeSpec, 'argv'>, executable?: string) =
     spec: { argv: [], ...spec },
     files: Object.entries(spec.files ?? {}),
     image: { folder, settings: { Volumes: { '/data': {} } } },
-  } as unknown as MachinePlan
+  } as unknown as JailPlan
   const volumes = [{ name: 'shared', to: '/shared' }]
   const other = { ...plan, spec: { argv: [], settings: { volumes } } }
-  const machine = createMachine(supervisor, plan, [plan, other])
-  const flushCommands = () => clock.run(supervisor.ask('list_processes', { job: 0 }))
+  const jail = createJail(supervisor, plan, [plan, other])
+  const flushCommands = () => clock.run(supervisor.ask('list_processes', { tree: 0 }))
   await flushCommands()
   return {
-    machine,
+    jail,
     supervisor,
     flushCommands,
-    root: supervisor.toHostPath('/schism/machines/0/root'),
+    root: supervisor.toHostPath('/schism/jails/0/root'),
   }
 }
 
-test('relative paths start at the root of the machine, and never change the host', async () => {
+test('relative paths start at the root of the jail, and never change the host', async () => {
   const host = createFolder()
   const relative = (name: string): string => join(host, name).slice(1)
-  const { root } = await startMachine({
+  const { root } = await startJail({
     files: { [relative('file')]: 'text' },
     dataFolder: relative('data'),
     settings: { workingFolder: relative('work') },
@@ -66,20 +66,20 @@ test('relative paths start at the root of the machine, and never change the host
 test('a mount inside another one is visible, also after the outer folder was emptied', async () => {
   const from = join(createFolder(), 'secret')
   writeFileSync(from, 'text')
-  const { machine, flushCommands, root } = await startMachine({
+  const { jail, flushCommands, root } = await startJail({
     settings: { binds: [{ from, to: '/run/secrets/key' }], memoryFolders: { '/run': '' } },
   })
   expect(readFileSync(join(root, 'run/secrets/key'), 'utf8')).toBe('text')
-  machine.boot()
+  jail.boot()
   expect(existsSync(join(root, 'run/secrets/key'))).toBe(false)
   await flushCommands()
   expect(readFileSync(join(root, 'run/secrets/key'), 'utf8')).toBe('text')
 })
 
 test('/dev/shm is empty at each start', async () => {
-  const { machine, root } = await startMachine({})
+  const { jail, root } = await startJail({})
   writeFileSync(join(root, 'dev/shm/segment'), '')
-  machine.boot()
+  jail.boot()
   expect(readdirSync(join(root, 'dev/shm'))).toEqual([])
 })
 
@@ -89,16 +89,16 @@ test.each([
   [{ volumes: [{ name: 'shared', to: '/data/db' }] }, '/data/db is a shared volume or a tmpfs'],
   [{ memoryFolders: { '/data/db': '' } }, '/data/db is a shared volume or a tmpfs'],
 ])('disk faults are refused if the mount %j hides data', async (settings, message) => {
-  const { machine } = await startMachine({ settings })
-  expect(() => machine.locateDisk()).toThrow(message)
+  const { jail } = await startJail({ settings })
+  expect(() => jail.locateDisk()).toThrow(message)
 })
 
 test('disk faults are refused if a tmpfs covers the data folder that the system names', async () => {
-  const { machine } = await startMachine({
+  const { jail } = await startJail({
     dataFolder: '/db',
     settings: { memoryFolders: { '/db': '' } },
   })
-  expect(() => machine.locateDisk()).toThrow('/db is a shared volume or a tmpfs')
+  expect(() => jail.locateDisk()).toThrow('/db is a shared volume or a tmpfs')
 })
 
 test("disk faults act on the image's volume if no shared volume or tmpfs is in it", async () => {
@@ -106,8 +106,8 @@ test("disk faults act on the image's volume if no shared volume or tmpfs is in i
     { name: 'own', to: '/data/wal' },
     { name: 'shared', to: '/database' },
   ]
-  const { machine } = await startMachine({ settings: { volumes } })
-  expect(machine.locateDisk()).toBe('/schism/machines/0/root/data')
+  const { jail } = await startJail({ settings: { volumes } })
+  expect(jail.locateDisk()).toBe('/schism/jails/0/root/data')
 })
 
 const hasUserAttributesInMemory = release().localeCompare('6.6', 'en', { numeric: true }) >= 0
@@ -118,7 +118,7 @@ test.runIf(hasUserAttributesInMemory)(
     const executable = join(createFolder(), 'start')
     const script = `#!/bin/sh\nexec unshare --map-root-user ${await ensureSupervisor()} "$@"\n`
     writeFileSync(executable, script, { mode: 0o755 })
-    const { root } = await startMachine({}, executable)
+    const { root } = await startJail({}, executable)
     rmSync(join(root, 'old'), { recursive: true })
     mkdirSync(join(root, 'old'))
     expect(readdirSync(join(root, 'old'))).toEqual([])
@@ -126,6 +126,6 @@ test.runIf(hasUserAttributesInMemory)(
 )
 
 test('a stopped node shows only its data folder, so that a copy does not include /proc', async () => {
-  const { machine, supervisor } = await startMachine({ dataFolder: '/old' })
-  expect(readdirSync(supervisor.toHostPath(machine.job.owner!.folder))).toEqual(['file'])
+  const { jail, supervisor } = await startJail({ dataFolder: '/old' })
+  expect(readdirSync(supervisor.toHostPath(jail.tree.owner!.folder))).toEqual(['file'])
 })

@@ -1,33 +1,33 @@
 /*
- * Machines: each is like a container, with the files of an image, a host name and a network
- * namespace. Changes to the image's files go into the sandbox's memory, and survive restarts of the
- * node.
+ * Jails. A jail is the root folder and the namespaces of one node: the files of an image, a host
+ * name and a network namespace. Changes to the image's files go into the sandbox's memory, and
+ * survive restarts of the node.
  */
-#include "machines.h"
+#include "jails.h"
 #include <limits.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/xattr.h>
 
-#define MACHINES SANDBOX "/schism/machines"
+#define JAILS SANDBOX "/schism/jails"
 
 /*
- * Makes absolute paths, and the image's symbolic links, refer to the machine. Relative paths still
+ * Makes absolute paths, and the image's symbolic links, refer to the jail. Relative paths still
  * start at the host's root.
  */
-static void look_into(const Machine *machine) {
-  if (chdir("/") || chroot(machine->root)) fail("cannot enter %s", machine->root);
+static void look_into(const Jail *jail) {
+  if (chdir("/") || chroot(jail->root)) fail("cannot enter %s", jail->root);
 }
 
 static void look_back(void) {
-  if (chroot(".")) fail("cannot leave a machine");
+  if (chroot(".")) fail("cannot leave a jail");
 }
 
-void mount_into_machine(const Node *node, const char *source, const char *target) {
+void mount_into_jail(const Node *node, const char *source, const char *target) {
   struct stat file;
   if (stat(source, &file)) fail("cannot find %s", source);
   char *resolved = realpath(source, NULL);
-  look_into(node->machine);
+  look_into(node->jail);
   create_parents(target);
   if (S_ISDIR(file.st_mode)) mkdir(target, 0755);
   else mknod(target, S_IFREG | 0644, 0);
@@ -37,8 +37,8 @@ void mount_into_machine(const Node *node, const char *source, const char *target
 }
 
 /* A path that ends with a slash becomes a folder. */
-void write_into_machine(const Node *node, const char *path, mode_t mode, Bytes content) {
-  look_into(node->machine);
+void write_into_jail(const Node *node, const char *path, mode_t mode, Bytes content) {
+  look_into(node->jail);
   create_parents(path);
   if (path[strlen(path) - 1] != '/') {
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
@@ -59,8 +59,8 @@ static const char *choose_attributes(const char *folder) {
 
 static void mount_root(Node *node, const char *image) {
   char folder[48], options[96];
-  snprintf(folder, sizeof folder, MACHINES "/%d/", (int)(node - nodes));
-  snprintf(node->machine->root, sizeof node->machine->root, "%sroot", folder);
+  snprintf(folder, sizeof folder, JAILS "/%d/", (int)(node - nodes));
+  snprintf(node->jail->root, sizeof node->jail->root, "%sroot", folder);
   create_parents(folder);
   /*
    * The image is named by a descriptor, because its path may contain the separators of mount
@@ -74,54 +74,54 @@ static void mount_root(Node *node, const char *image) {
     fail("cannot mount an overlay file system, which needs Linux 5.11");
   close(lower);
 
-  mount_into_machine(node, SANDBOX "/dev", "/dev");
-  mount_into_machine(node, SANDBOX "/proc", "/proc");
-  mount_into_machine(node, SANDBOX "/sys", "/sys");
+  mount_into_jail(node, SANDBOX "/dev", "/dev");
+  mount_into_jail(node, SANDBOX "/proc", "/proc");
+  mount_into_jail(node, SANDBOX "/sys", "/sys");
 }
 
 /*
- * Drops the machine's System V objects and message queues. The supervisor uses none, so it can stay
+ * Drops the jail's System V objects and message queues. The supervisor uses none, so it can stay
  * in the new namespace.
  */
 void renew_ipc(const Node *node) {
-  Machine *machine = node->machine;
-  if (machine->ipc >= 0) close(machine->ipc);
-  if (unshare(CLONE_NEWIPC) || (machine->ipc = open("/proc/self/ns/ipc", O_RDONLY | O_CLOEXEC)) < 0)
+  Jail *jail = node->jail;
+  if (jail->ipc >= 0) close(jail->ipc);
+  if (unshare(CLONE_NEWIPC) || (jail->ipc = open("/proc/self/ns/ipc", O_RDONLY | O_CLOEXEC)) < 0)
     fail("cannot create an IPC namespace");
 }
 
-/* With an empty `image`, the machine has the sandbox's own files. */
-void create_machine(Node *node, const char *hostname, const char *image, uid_t user, gid_t group) {
-  Machine *machine = node->machine = resize(NULL, sizeof *machine);
-  *machine = (Machine){.root = SANDBOX, .user = user, .group = group, .ipc = -1};
-  snprintf(machine->hostname, sizeof machine->hostname, "%s", hostname);
+/* With an empty `image`, the jail has the sandbox's own files. */
+void create_jail(Node *node, const char *hostname, const char *image, uid_t user, gid_t group) {
+  Jail *jail = node->jail = resize(NULL, sizeof *jail);
+  *jail = (Jail){.root = SANDBOX, .user = user, .group = group, .ipc = -1};
+  snprintf(jail->hostname, sizeof jail->hostname, "%s", hostname);
   if (*image) mount_root(node, image);
   create_network(node);
   renew_ipc(node);
 }
 
-/* Called in a new job. Returns the folder that must become its root. */
-const char *enter_machine(const Node *node) {
-  const Machine *machine = node->machine;
-  if (!machine) return SANDBOX;
-  if (setns(machine->network, CLONE_NEWNET)) fail("cannot enter a network namespace");
-  if (setns(machine->ipc, CLONE_NEWIPC)) fail("cannot enter an IPC namespace");
+/* Called in a new process tree. Returns the folder that must become its root. */
+const char *enter_jail(const Node *node) {
+  const Jail *jail = node->jail;
+  if (!jail) return SANDBOX;
+  if (setns(jail->network, CLONE_NEWNET)) fail("cannot enter a network namespace");
+  if (setns(jail->ipc, CLONE_NEWIPC)) fail("cannot enter an IPC namespace");
   /* In a user namespace of its own, a server has no privileges over the host even if schism has. */
   become_root();
-  if (unshare(CLONE_NEWUTS) || sethostname(machine->hostname, strlen(machine->hostname)))
+  if (unshare(CLONE_NEWUTS) || sethostname(jail->hostname, strlen(jail->hostname)))
     fail("cannot set the host name");
   /* As in a container, a server's input is empty. */
-  if (strcmp(machine->root, SANDBOX) && dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), 0) < 0)
+  if (strcmp(jail->root, SANDBOX) && dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), 0) < 0)
     fail("cannot open /dev/null");
-  return machine->root;
+  return jail->root;
 }
 
 /* Returns one line "PID IS_STOPPED COMMAND" for each process, valid until the next call. */
-const char *list_processes(const Job *job) {
+const char *list_processes(const Tree *tree) {
   static Bytes text;
   text.size = 0;
   FOR_EACH(Process, process, processes) {
-    if (process->job != job || process->has_ended) continue;
+    if (process->tree != tree || process->has_ended) continue;
     char line[4096];
     size_t size = sprintf(line, "%d %d ", process->pid, process->is_stopped);
     size += read_text(line + size, sizeof line - size, "/proc/%d/cmdline", process->pid);

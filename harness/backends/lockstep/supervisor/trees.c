@@ -1,0 +1,179 @@
+/* Starts process trees, feeds their input, and reports their end. */
+#include "jails.h"
+#include <stdarg.h>
+#include <sys/personality.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+
+Tree *trees;
+
+Tree *find_tree(int id) {
+  FOR_EACH(Tree, tree, trees)
+    if (tree->id == id) return tree;
+  return NULL;
+}
+
+static void set_soft_limit(int resource, rlim_t value) {
+  struct rlimit limit;
+  getrlimit(resource, &limit);
+  limit.rlim_cur = value < limit.rlim_max ? value : limit.rlim_max;
+  setrlimit(resource, &limit);
+}
+
+/*
+ * Undoes what a process inherits from the user's shell, and switches off the randomness of the
+ * kernel and the processor.
+ */
+static void reset_process(void) {
+  sigset_t none;
+  sigemptyset(&none);
+  sigprocmask(SIG_SETMASK, &none, NULL);
+  for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
+  set_soft_limit(RLIMIT_STACK, 8 << 20);
+  set_soft_limit(RLIMIT_NOFILE, 4096);
+  set_soft_limit(RLIMIT_CORE, 0);
+  setsid();
+  if (personality(ADDR_NO_RANDOMIZE) < 0) fail("cannot switch off address randomization");
+  if (prctl(PR_SET_TSC, PR_TSC_SIGSEGV)) fail("cannot trap RDTSC");
+}
+
+static _Noreturn void become_tree(Node *node, char *const argv[], char *const env[],
+                                  const char *folder) {
+  if (ptrace(PTRACE_TRACEME, 0, 0, 0)) fail("cannot use ptrace");
+  raise(SIGSTOP);
+  if (chroot(enter_jail(node)) || chdir(folder)) fail("cannot enter %s", folder);
+  /* The supervisor's copies would keep the pipes and sockets of other process trees open. */
+  if (syscall(SYS_close_range, 3, ~0U, 0)) fail("cannot close descriptors, which needs Linux 5.9");
+  reset_process();
+  install_filter();
+  /* `execvp` searches the PATH of `environ`. */
+  environ = (char **)env;
+  execvp(argv[0], argv);
+  fprintf(stderr, "cannot run %s: %s\n", argv[0], strerror(errno));
+  _exit(127);
+}
+
+/* Creates the pipes of a process tree, and returns the ends for its descriptors 0 to 2. */
+static void create_pipes(Tree *tree, int standard[3]) {
+  for (int fd = 0; fd < 3; fd++) {
+    int ends[2];
+    struct stat pipe;
+    if (pipe2(ends, O_CLOEXEC) || fstat(ends[0], &pipe)) fail("cannot create a pipe");
+    standard[fd] = ends[fd == 0 ? 0 : 1];
+    if (fd == 0) tree->input = ends[1];
+    else {
+      tree->outputs[fd - 1] = ends[0];
+      tree->output_inodes[fd - 1] = pipe.st_ino;
+    }
+  }
+  fcntl(tree->input, F_SETFL, O_NONBLOCK);
+}
+
+void start_tree(int id, Node *node, char *const argv[], char *const env[], const char *folder) {
+  Tree *tree = resize(NULL, sizeof *tree);
+  *tree = (Tree){.next = trees, .id = id, .node = node, .status = -1};
+  tree->random = next_random(&schedule_random);
+  trees = tree;
+
+  int standard[3];
+  create_pipes(tree, standard);
+  tree->first_pid = fork();
+  if (tree->first_pid < 0) fail("cannot fork");
+  if (tree->first_pid == 0) {
+    for (int fd = 0; fd < 3; fd++) dup2(standard[fd], fd);
+    become_tree(node, argv, env, folder);
+  }
+  for (int fd = 0; fd < 3; fd++) close(standard[fd]);
+
+  await_stop(add_thread(tree->first_pid, NULL, tree));
+  long options = PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK |
+                 PTRACE_O_TRACEVFORK | PTRACE_O_TRACEEXEC | PTRACE_O_TRACESYSGOOD |
+                 PTRACE_O_EXITKILL;
+  if (ptrace(PTRACE_SETOPTIONS, tree->first_pid, 0, options)) fail("cannot use ptrace");
+}
+
+void signal_tree(Tree *tree, int signal) {
+  /* A process may have asked the kernel to kill it when its parent dies. */
+  FOR_EACH(Process, process, processes)
+    process->is_killed |= process->tree == tree && signal == SIGKILL;
+  FOR_EACH(Process, process, processes)
+    if (process->tree == tree && !process->has_ended) send_signal(process, signal);
+}
+
+/* Moves waiting input into the pipes, as far as it fits. */
+void feed_trees(void) {
+  FOR_EACH(Tree, tree, trees) {
+    Bytes *backlog = &tree->backlog;
+    if (backlog->size == 0) continue;
+    ssize_t size = write(tree->input, backlog->data, backlog->size);
+    if (size > 0) {
+      backlog->size -= size;
+      memmove(backlog->data, backlog->data + size, backlog->size);
+    }
+    if (backlog->size == tree->reported_backlog) continue;
+    tree->reported_backlog = backlog->size;
+    SEND(backlog, .tree = tree, .size = backlog->size);
+  }
+}
+
+/*
+ * If the host refuses a namespace or a filter, `become_tree` fails, and that must not look like a
+ * crash of the program. Only its message can be in the pipe, because the supervisor takes over all
+ * writes once the filter is installed.
+ */
+static void report_failed_start(Tree *tree) {
+  char text[256] = "could not be started: ";
+  size_t length = strlen(text);
+  fcntl(tree->outputs[1], F_SETFL, O_NONBLOCK);
+  ssize_t size = read(tree->outputs[1], text + length, sizeof text - length);
+  if (size <= 0) return;
+  text[length + size - strlen("\n")] = 0;
+  SEND(stuck, .tree = tree, .reason = text);
+}
+
+/* Removes the process trees whose first process has ended. Returns whether there were any. */
+bool report_ended_trees(void) {
+  bool found = false;
+  for (Tree **link = &trees, *tree; (tree = *link);) {
+    if (tree->status < 0) {
+      link = &tree->next;
+      continue;
+    }
+    signal_tree(tree, SIGKILL);
+    forget_dead_threads();
+    int code = WIFSIGNALED(tree->status) ? -WTERMSIG(tree->status) : WEXITSTATUS(tree->status);
+    if (code == FAILURE_CODE) report_failed_start(tree);
+    SEND(exit, .tree = tree, .code = code);
+    close(tree->input);
+    close(tree->outputs[0]);
+    close(tree->outputs[1]);
+    *link = tree->next;
+    free(tree->backlog.data);
+    free(tree);
+    found = true;
+  }
+  return found;
+}
+
+/*
+ * Kills a process tree that the supervisor cannot run, and tells schism why. The reason follows the
+ * name of the node in a sentence.
+ */
+void give_up(Thread *thread, const char *format, ...) {
+  char reason[256];
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(reason, sizeof reason, format, arguments);
+  va_end(arguments);
+  SEND(stuck, .tree = thread->process->tree, .reason = reason);
+  signal_tree(thread->process->tree, SIGKILL);
+}
+
+/*
+ * Like `give_up`, for places where waiting for the process tree's end could swallow the stop of the
+ * running thread.
+ */
+void give_up_after_turn(Tree *tree, const char *reason) {
+  SEND(stuck, .tree = tree, .reason = reason);
+  tree->status = W_EXITCODE(0, SIGKILL);
+}
