@@ -13,8 +13,12 @@ inputs:
   seed:
     description: First seed of entries that give only a number of seeds. Defaults to the value in the configuration file.
     default: ''
+  backend:
+    description: docker, sim, lockstep or auto, for entries that do not say it. Defaults to the value in the configuration file.
+    default: ''
   cluster:
-    description: docker, sim or auto, for entries that do not say it. Defaults to the value in the configuration file.
+    description: The former name of `backend`.
+    deprecationMessage: Use `backend` instead.
     default: ''
   merge:
     description: Run no tests, but merge the reports of all shards in this folder.
@@ -46,7 +50,7 @@ runs:
         BUDGET: ${{ inputs.budget }}
         SHARD: ${{ inputs.shard }}
         SEED: ${{ inputs.seed }}
-        CLUSTER: ${{ inputs.cluster }}
+        BACKEND: ${{ inputs.backend || inputs.cluster }}
         MERGE: ${{ inputs.merge }}
         OUTPUT: ${{ inputs.output }}
       run: |
@@ -57,7 +61,7 @@ runs:
           [ -z "$BUDGET" ] || words+=(--budget "$BUDGET")
           [ -z "$SHARD" ] || words+=(--shard "$SHARD")
           [ -z "$SEED" ] || words+=(--seed "$SEED")
-          [ -z "$CLUSTER" ] || words+=(--cluster "$CLUSTER")
+          [ -z "$BACKEND" ] || words+=(--backend "$BACKEND")
           [ -z "$CONFIG" ] || words+=("$CONFIG")
         fi
         code=0

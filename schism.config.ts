@@ -31,7 +31,7 @@ const reference = [
 export default {
   findings: 'corpus/findings',
   runs: [
-    { system: reference, faults: ['partition', 'kill,pause'], timeLimit: '5s', cluster: 'sim' },
+    { system: reference, faults: ['partition', 'kill,pause'], timeLimit: '5s', backend: 'sim' },
     {
       system: 'dynamo',
       options: { bug: 'DY1' },
@@ -40,7 +40,7 @@ export default {
       timeLimit: '8s',
       rate: 500,
       concurrency: 20,
-      cluster: 'docker',
+      backend: 'docker',
       expect: 'violation',
     },
     {
@@ -49,7 +49,7 @@ export default {
       faults: 'partition',
       nodes: 3,
       timeLimit: '15s',
-      cluster: 'docker',
+      backend: 'docker',
     },
   ],
 } satisfies CiOptions

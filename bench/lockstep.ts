@@ -1,7 +1,6 @@
 /**
- * Benchmarks virtual time: virtual seconds per processor second for a hunt of a Maelstrom program, and for etcd beside the
- * deterministic machine. The times are those of the whole command with all its processes. Needs Docker, QEMU and Python, and
- * takes about five minutes.
+ * Benchmarks virtual time: virtual seconds per processor second, for a hunt of a Maelstrom program and for etcd. The times are
+ * those of the whole command with all its processes. Needs Docker and Python.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -36,7 +35,7 @@ await withTempFolder(async (folder) => {
   const [RUNS, HUNT_S] = [10, 30]
   const hunt = await measure([
     ...['hunt', '--program', pathInPackage('examples/program/node.py'), '--workload', 'broadcast'],
-    ...`--cluster lockstep --nodes 3 --rate 20 --faults partition --time-limit ${HUNT_S} --seeds 1..${RUNS}`.split(
+    ...`--backend lockstep --nodes 3 --rate 20 --faults partition --time-limit ${HUNT_S} --seeds 1..${RUNS}`.split(
       ' ',
     ),
   ])
@@ -44,20 +43,12 @@ await withTempFolder(async (folder) => {
   const dropped = trials.filter(({ outcome }) => outcome !== 'valid').length
 
   const ETCD_S = 10
-  const measureEtcd = async (cluster: string): Promise<number> => {
-    const test =
-      `test etcd --cluster ${cluster} --nodes 3 -w register --faults none --rate 50 --seed 1`.split(
-        ' ',
-      )
-    // The first run fills the caches of images and snapshots.
-    await measure([...test, '--time-limit', '1'])
-    const { cpuS, result } = await measure([...test, '--time-limit', `${ETCD_S}`])
-    const [{ outcome }] = result.results
-    if (outcome !== 'valid') throw new Error(`etcd on ${cluster}: ${outcome}`)
-    return cpuS
-  }
-  const lockstepS = await measureEtcd('lockstep')
-  const machineS = await measureEtcd('vm')
+  const test = 'test etcd --backend lockstep --nodes 3 -w register --rate 50 --seed 1'.split(' ')
+  // The first run fills the cache of images.
+  await measure([...test, '--time-limit', '1'])
+  const etcd = await measure([...test, '--time-limit', `${ETCD_S}`])
+  const [{ outcome }] = etcd.result.results
+  if (outcome !== 'valid') throw new Error(`etcd: ${outcome}`)
 
   console.log(
     formatTable(
@@ -68,9 +59,7 @@ await withTempFolder(async (folder) => {
           (RUNS * HUNT_S) / hunt.cpuS,
         ],
         [`runs without a verdict, of ${trials.length}`, dropped],
-        [`etcd for ${ETCD_S} s on lockstep: processor seconds`, lockstepS],
-        [`etcd for ${ETCD_S} s on vm: processor seconds`, machineS],
-        ['vm / lockstep', machineS / lockstepS],
+        ['etcd: virtual seconds per processor second', ETCD_S / etcd.cpuS],
       ],
     ),
   )

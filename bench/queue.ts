@@ -20,7 +20,7 @@ const queue = await startQueue()
 const startWorkers = (count: number) =>
   Promise.all(
     Array.from({ length: count }, (_, nth) =>
-      queue.startWorker(`w${nth}`, spawnOptions, '--cluster', 'sim', '--jobs', '1'),
+      queue.startWorker(`w${nth}`, spawnOptions, '--backend', 'sim', '--jobs', '1'),
     ),
   )
 

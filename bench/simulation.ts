@@ -30,7 +30,7 @@ const TRIALS = 60
 const PENDING_EVENTS = 30
 
 const catalog = await loadCatalog()
-const target: Hunt = { system: SYSTEM, cluster: 'sim', options: {}, timeLimitS: HUNT_S }
+const target: Hunt = { system: SYSTEM, backend: 'sim', options: {}, timeLimitS: HUNT_S }
 
 const main = async (): Promise<void> => {
   const runs = []
@@ -95,7 +95,7 @@ const runSteadyLoad = (rate: number, seed: number): Promise<SimulatedRun> =>
       {
         system: SYSTEM,
         faults: [],
-        cluster: 'sim',
+        backend: 'sim',
         nodes: 5,
         timeLimitS: RUN_S,
         rate,

@@ -43,7 +43,7 @@ const listEtcdCases = (from: string): readonly Case[] => {
   ]
 }
 
-const simulation = ['raft', '--cluster', 'sim', '--seed', '1', '--time-limit', '1']
+const simulation = ['raft', '--backend', 'sim', '--seed', '1', '--time-limit', '1']
 const etcd =
   process.argv[3] ?? join(import.meta.dirname, '../../corpus/histories/porcupine/jepsen-etcd')
 const cases: readonly Case[] = [

@@ -3,10 +3,12 @@
  * may be used, how long files and functions may grow. An unused permission is an error too, so that these lists stay
  * accurate.
  */
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { builtinModules } from 'node:module'
 import { basename, dirname, join, normalize } from 'node:path/posix'
 import { describe, expect, test } from 'vitest'
+import { backendNames } from '../results/backends.ts'
 import { withForwardSlashes } from '../results/platform.ts'
 import { findPlugInFile, listPlugInNames } from './base/catalog.ts'
 
@@ -194,6 +196,69 @@ describe('the folders inside harness/', () => {
   })
 })
 
+describe('the backends', () => {
+  const backendOf = (path: string): string | undefined =>
+    backendNames.find((name) => path.startsWith(`harness/backends/${name}/`))
+
+  test('each have one folder', () => {
+    const found = product.flatMap(
+      ({ path }) => /^harness\/backends\/([^/]+)\//.exec(path)?.[1] ?? [],
+    )
+    expect([...new Set(found)].toSorted()).toEqual([...backendNames, 'shared'].toSorted())
+  })
+
+  test('do not import each other, and few other files import one', () => {
+    const users = product
+      .filter(({ folder }) => folders.includes(folder))
+      .filter(({ path, imports }) =>
+        imports.some(({ from }) => ![undefined, backendOf(path)].includes(backendOf(from))),
+      )
+      .map(({ path }) => path)
+      // `schism/cluster` gives containers to a user's own tests.
+      .filter((path) => !path.startsWith('harness/library/cluster/'))
+    // `schism node` is the other end of `--program`: it runs a reference system as such a program.
+    // A simulated run that needs no files listens to the messages of the simulation itself.
+    expect(users.toSorted()).toEqual([
+      'harness/backends/index.ts',
+      'harness/cli/node.ts',
+      'harness/run/simulate.ts',
+    ])
+  })
+
+  const NAME = `'(${backendNames.join('|')})'`
+  const comparesName = new RegExp(
+    [
+      `[bB]ackend\\w*(\\.name)?\\)? [!=]== ${NAME}`,
+      // `hosts` is also the name of an option and of a file.
+      "[!=]== '(docker|sim|lockstep|programs)'",
+      `${NAME} [!=]==`,
+      `\\bcase ${NAME}`,
+      `\\.(includes|has)\\(${NAME}\\)`,
+      `${NAME}\\]\\.includes\\(`,
+      `[!=]== backends\\.`,
+    ].join('|'),
+  )
+
+  test.each([
+    "run.backend === 'hosts'",
+    "name !== 'sim'",
+    "'docker' === name",
+    "case 'lockstep':",
+    "wanted.includes('docker')",
+    "['sim', 'lockstep'].includes(name)",
+    'one === backends.sim',
+  ])('count %s as a comparison of a name', (code) => {
+    expect(code).toMatch(comparesName)
+  })
+
+  test('are asked for a trait, and never compared by name outside their own folder', () => {
+    const wrong = product
+      .filter(({ path, folder }) => folders.includes(folder) && backendOf(path) === undefined)
+      .filter(({ text }) => comparesName.test(withoutComments(text)))
+    expect(wrong.map(({ path }) => path)).toEqual([])
+  })
+})
+
 /** Layers, lowest first: each may import from those before it. */
 const checkerFloors = [
   'core',
@@ -313,14 +378,12 @@ describe('access to the outside world', () => {
     only(/\bdetached: |\bprocess\.kill\((?!.*, 0\))|\bconstants\.signals/, homes)
   })
 
-  test('outside vm/, only the listed files read /proc or start Linux tools', () => {
+  test('only the listed files read /proc or start Linux tools', () => {
     const reads = /\bread(File|link)(Sync)?\(['`]\/proc\//
     const starts =
       /\b(execa|spawn|execFile)(Sync)?\(\s*'(\/bin\/)?(bash|sh|tar|ps|cp|rm|which|apt-get)'/
     const users = product
-      .filter(
-        ({ path, folder }) => folders.includes(folder) && !path.startsWith('harness/backends/vm/'),
-      )
+      .filter(({ folder }) => folders.includes(folder))
       .filter(({ text }) => reads.test(text) || starts.test(text))
       .map(({ path }) => path)
     expect(users.toSorted()).toEqual(
@@ -336,14 +399,13 @@ describe('access to the outside world', () => {
     )
   })
 
-  // The code in vm/ is exempt, because the virtual machine runs only on Linux.
   test('only the listed files create symbolic links or quote for a shell', () => {
     only(/\bsymlink(Sync)?\(/, [
       'results/platform.ts',
       'harness/backends/lockstep/servers/cache.ts',
       'harness/backends/lockstep/stop-folder.ts',
     ])
-    only(/\bquote\b.* from 'shlex'/, ['results/command-line.ts', 'harness/search/replay/shell.ts'])
+    only(/\bquote\b.* from 'shlex'/, ['results/command-line.ts'])
   })
 
   test('no product code calls Math.random', () => {

@@ -13,7 +13,7 @@ import {
 import { checkProcessesRunning, defineNodeFault, startNodes } from './shared/nodes.ts'
 
 export default defineNodeFault({
-  summary: 'kills nodes just before their n-th write, fsync or send (only --cluster lockstep)',
+  summary: 'kills nodes just before their n-th write, fsync or send (only --backend lockstep)',
   schema: z.strictObject({
     ...breakpointPlanFields,
     /** Also drops the node's unsynced writes, as `lose-unsynced` does. */

@@ -13,7 +13,7 @@ import {
 import { defineNodeFault } from './shared/nodes.ts'
 
 export default defineNodeFault({
-  summary: 'holds the thread that makes a node’s n-th system call (only --cluster lockstep)',
+  summary: 'holds the thread that makes a node’s n-th system call (only --backend lockstep)',
   schema: z.strictObject(breakpointPlanFields),
   needs: ['volume', 'breakpoint'],
   acts: 'node',

@@ -11,7 +11,7 @@ const plan = (more: object) =>
   planRun(
     {
       system: 'etcd',
-      cluster: 'docker',
+      backend: 'docker',
       nodes: 3,
       seed: 1,
       options: {},

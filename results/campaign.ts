@@ -2,9 +2,11 @@
  * The record of a campaign, `results/runs/campaigns/NAME/campaign.json`. The campaign rewrites it every second, `schism serve` shows
  * it, and the next `schism campaign` of that name continues from it.
  */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { renameClusterField } from './backends.ts'
 import { findingPlan, listSubfolders } from './finding.ts'
 import { refuseDeepNesting } from './formats/rounded-numbers.ts'
 import { readRegularFile } from './regular-file.ts'
@@ -78,7 +80,9 @@ export type GuideMemory = z.infer<typeof guideMemory>
 export const campaignRecord = z.object({
   version: z.literal(1),
   name: z.string(),
-  configuration: z.record(z.string(), z.string()).describe('what determines its runs'),
+  configuration: z
+    .preprocess(renameClusterField, z.record(z.string(), z.string()))
+    .describe('what determines its runs'),
   updatedAt: z.string(),
   isRunning: z.boolean(),
   tookMs: count.describe('of all sessions together'),

@@ -4,9 +4,11 @@
  * (`run.json`, `history.jsonl`, `verdict.json`), `hunt.json` (how it was found), and `containers.json` if a simulated
  * finding was also run in containers.
  */
+
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { upgradeStoredRun } from './backends.ts'
 import { runSpec } from './run.ts'
 import { FINDING_PLAN_FILE, files } from './store.ts'
 
@@ -22,10 +24,9 @@ export const findingSpec = runSpec
     quietTimeS: true,
     expect: true,
   })
-  .extend({ cluster: runSpec.shape.cluster.exactOptional() })
+  .extend({ backend: runSpec.shape.backend.exactOptional() })
 
-/** The schema of a finding's `plan.json`: the specification of the run, and the anomaly that the run shows. */
-export const findingPlan = z.strictObject({
+const currentPlan = z.strictObject({
   version: z.literal(1),
   /** The version of schism that produced the finding. A seed gives the same run only in the same version. */
   schism: z.string(),
@@ -40,6 +41,9 @@ export const findingPlan = z.strictObject({
     others: z.array(z.string()).exactOptional(),
   }),
 })
+
+/** The schema of a finding's `plan.json`: the specification of the run, and the anomaly that the run shows. */
+export const findingPlan = z.preprocess(upgradeStoredRun, currentPlan)
 export type FindingPlan = z.infer<typeof findingPlan>
 
 /** The size of a run. `operations` counts the client operations of the main phase, in which faults are injected. */

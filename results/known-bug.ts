@@ -2,12 +2,14 @@
  * A publicly known bug of a real system: how to reproduce it, and the recorded results. Each is a file in
  * `corpus/known-bugs/`. A file with a `schedule` can also be passed to `--plan`.
  */
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { type BackendName, backendTraits, renameClusterField } from './backends.ts'
 import { defined } from './defined.ts'
 import { parameterValues } from './parameter-values.ts'
-import { type ClusterName, formatParameters, type RunParameters } from './run-parameters.ts'
+import { formatParameters, type RunParameters } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
 
 /** The results of several runs against one version. */
@@ -34,7 +36,7 @@ const options = z.record(z.string(), z.string())
 
 /** The run parameters of a known bug. Defaults are not filled in, so that the command that reproduces the bug stays short. */
 const parameters = z
-  .record(z.string(), z.json())
+  .preprocess(renameClusterField, z.record(z.string(), z.json()))
   .refine(
     (given) => parameterValues.strict().safeParse({ seed: 1, ...given }).success,
     'expected parameters of a run',
@@ -61,16 +63,19 @@ export const knownBug = z.strictObject({
   recorded: recording.exactOptional(),
   /** The result of `schism hunt SYSTEM --version AFFECTED --all` with one run at a time, and no other choice than the backend. */
   hunted: z
-    .strictObject({
-      on: z.string(),
-      cluster: z.enum(['docker', 'lockstep']),
-      isFound: z.boolean(),
-      /** The runs and the seconds up to the first run that showed the bug, or else those of the whole hunt. */
-      runs: z.int().nonnegative(),
-      tookS: z.number().nonnegative(),
-    })
+    .preprocess(
+      renameClusterField,
+      z.strictObject({
+        on: z.string(),
+        backend: z.enum(['docker', 'lockstep']),
+        isFound: z.boolean(),
+        /** The runs and the seconds up to the first run that showed the bug, or else those of the whole hunt. */
+        runs: z.int().nonnegative(),
+        tookS: z.number().nonnegative(),
+      }),
+    )
     .exactOptional(),
-  /** The same bug with `--cluster lockstep`. The supervisor has other faults than containers, so it may need its own plan. */
+  /** The same bug with `--backend lockstep`. The supervisor has other faults than containers, so it may need its own plan. */
   lockstep: z
     .strictObject({
       recorded: recording.exactOptional(),
@@ -84,8 +89,8 @@ export const knownBug = z.strictObject({
 export type KnownBug = z.infer<typeof knownBug>
 
 /** Specifies the run that reproduces the bug. With `isControl`, specifies the same run on the version without the bug. */
-export const specifyKnownBug = (bug: KnownBug, isControl: boolean, cluster?: ClusterName) => {
-  const variant = cluster === 'lockstep' ? bug.lockstep : undefined
+export const specifyKnownBug = (bug: KnownBug, isControl: boolean, backend?: BackendName) => {
+  const variant = backend && backendTraits[backend].isDeterministic ? bug.lockstep : undefined
   return {
     system: bug.system,
     ...bug.parameters,

@@ -5,12 +5,8 @@ import {
   type OptionDeclaration,
   type OptionValue,
 } from '../checkers/core/options.ts'
-import {
-  clusterNames,
-  type ParameterName,
-  type RunParameters,
-  runParameters,
-} from './run-parameters.ts'
+import { backendNames } from './backends.ts'
+import { type ParameterName, type RunParameters, runParameters } from './run-parameters.ts'
 
 type Table = typeof runParameters
 
@@ -39,7 +35,7 @@ const declaredShape = Object.fromEntries(
 export const parameterValues = z.object({
   ...declaredShape,
   faults: z.array(z.string()).readonly().default([]),
-  cluster: z.enum(clusterNames).exactOptional(),
+  backend: z.enum(backendNames).exactOptional(),
   /** The types of the expected anomalies, separated by commas; empty for any. */
   expect: z.string().exactOptional(),
   seed: declaredShape.seed.unwrap(),

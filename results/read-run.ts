@@ -1,8 +1,11 @@
 /** Reads `run.json` from a run's folder. Separate from the store, because few commands need to load the schema. */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { z } from 'zod'
 import { readJson } from './archive/read-json.ts'
-import { BRANCHES_FILE, type BranchesRecord, branchesRecord } from './machine.ts'
+import { upgradeStoredRun } from './backends.ts'
+import { BRANCHES_FILE, type BranchesRecord, branchesRecord } from './branches.ts'
 import { formatReplayCommand } from './replay-command.ts'
 import { type RunRecord, runRecord } from './run.ts'
 import { parameterNames, toOptionName } from './run-parameters.ts'
@@ -18,6 +21,8 @@ export const readBranches = (folder: string): BranchesRecord | undefined =>
 const PLAIN_COMMAND = /^npx schism test [a-z][\w-]*( [\w,=+:.%-]+)*$/
 const SAFE_OPTIONS: ReadonlySet<string> = new Set([
   '--option',
+  // The former name of `--backend`.
+  '--cluster',
   ...parameterNames.filter((name) => name !== 'image').map((name) => `--${toOptionName(name)}`),
 ])
 
@@ -33,6 +38,6 @@ const namesNoCode = (command: string): boolean =>
  * @throws StoreError naming the file and the first invalid field
  */
 export const readRun = (folder: string): RunRecord => {
-  const run = readJson(join(folder, files.run), runRecord)
+  const run = readJson(join(folder, files.run), z.preprocess(upgradeStoredRun, runRecord))
   return namesNoCode(run.command) ? run : { ...run, command: formatReplayCommand(folder) }
 }

@@ -5,11 +5,9 @@
  *
  * To add a parameter, add an entry here and read `run.NAME` where it takes effect.
  */
-import { type OptionDeclaration, type OptionValue, parseOption } from '../checkers/core/options.ts'
 
-/** The backends that can execute a run. `--hosts` implies its backend; `--cluster` selects the others. */
-export const clusterNames = ['docker', 'sim', 'vm', 'lockstep', 'programs', 'hosts'] as const
-export type ClusterName = (typeof clusterNames)[number]
+import { type OptionDeclaration, type OptionValue, parseOption } from '../checkers/core/options.ts'
+import type { BackendName } from './backends.ts'
 
 export const MAX_SEED = 2 ** 31 - 1
 
@@ -84,12 +82,13 @@ export const runParameters = {
     summary: 'mean length of a fault; the pauses between faults are a little shorter',
     usually: '8s, less in short runs',
   },
-  cluster: {
+  backend: {
     type: 'choice',
-    choices: ['docker', 'sim', 'vm', 'lockstep', 'programs'],
+    // `--hosts` implies its backend.
+    choices: ['docker', 'sim', 'lockstep', 'programs'],
     summary:
-      'docker; sim to simulate a reference system; lockstep for processes on virtual time; ' +
-      'vm for containers in a machine that replays exactly; programs for --program in real time',
+      'docker for containers; sim to simulate a reference system; lockstep for processes on virtual time; ' +
+      'programs for --program in real time',
     usually: 'docker if an engine answers; for --program, lockstep if it works here',
   },
   nodes: {
@@ -211,9 +210,9 @@ type Declared<Names extends ParameterName> = { [Name in Names]: OptionValue<Tabl
 
 /** The parameters as they are stored in files; `parameter-values.ts` has the schema. */
 export type RunParameters = Declared<WithDefault | 'seed'> &
-  Partial<Declared<Exclude<ParameterName, WithDefault | 'seed' | 'faults' | 'cluster'>>> & {
+  Partial<Declared<Exclude<ParameterName, WithDefault | 'seed' | 'faults' | 'backend'>>> & {
     faults: readonly string[]
-    cluster?: ClusterName
+    backend?: BackendName
   }
 
 type Parsed = { readonly value: unknown } | { readonly problem: string }

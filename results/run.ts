@@ -6,9 +6,8 @@
 import { z } from 'zod'
 import type { Witness } from '../checkers/strong-consistency/linearizable/witness.ts'
 import type { verdictRecord } from './archive/verdict.ts'
-import { machinePlan } from './machine.ts'
+import { backendNames } from './backends.ts'
 import { parameterValues } from './parameter-values.ts'
-import { clusterNames } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
 import { userSystem } from './user-system.ts'
 
@@ -23,7 +22,7 @@ export const runSpec = z.object({
   ...parameterValues.shape,
   // A record without this field was made before assertions existed, and must replay to the same history.
   assertions: parameterValues.shape.assertions.unwrap().default('off'),
-  cluster: z.enum(clusterNames),
+  backend: z.enum(backendNames),
   workload: z.string(),
   workloadFile: z.string().exactOptional().describe('file of your own workload'),
   plugIns: z.array(z.string()).exactOptional().describe('further files with your own plug-ins'),
@@ -33,7 +32,6 @@ export const runSpec = z.object({
     .record(z.string(), z.string())
     .describe('options of the system and the workload, defaults included'),
   schedule,
-  machine: machinePlan.exactOptional(),
 })
 export type RunSpec = z.infer<typeof runSpec>
 

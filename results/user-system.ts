@@ -1,5 +1,7 @@
 /** A user's own system, as the command line, `schism.config.ts`, `run.json` and findings all describe it. */
+
 import { z } from 'zod'
+import { type BackendName, backendTraits } from './backends.ts'
 
 const texts = z.array(z.string()).readonly()
 const name = z.string().exactOptional().describe('name in results')
@@ -50,11 +52,12 @@ export type UserSystem = z.infer<typeof userSystem>
 
 /** Whether a run tests a Maelstrom program, on whichever backend. */
 export const testsProgram = (run: {
-  readonly cluster?: string | undefined
+  readonly backend?: BackendName | undefined
   readonly userSystem?: UserSystem | undefined
 }): boolean =>
   // A run.json that was written by hand may name only the backend.
-  run.cluster === 'programs' || (typeof run.userSystem === 'object' && 'program' in run.userSystem)
+  (run.backend && backendTraits[run.backend].runsOnlyPrograms) ||
+  (typeof run.userSystem === 'object' && 'program' in run.userSystem)
 
 /** Maps each field to its command-line option, in command order. The workload is missing because it is a run parameter. */
 export const systemOptionNames = {

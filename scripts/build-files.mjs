@@ -21,7 +21,7 @@ const listFiles = (folder) =>
   readdirSync(join(root, folder), { recursive: true }).map((file) => file.replaceAll(sep, '/'))
 
 /** Sources in other languages than TypeScript, which are copied unchanged. */
-const COPIED = /\.(pl|sh|c|h|def|ld)$|hold\.s$/
+const COPIED = /\.(pl|sh|c|h|def|ld)$/
 
 for (const file of listFiles('dist')) {
   // The supervisor is built from all C files of its folder, so an old one would break it.
@@ -41,11 +41,7 @@ for (const page of ['results/report/page', 'harness/commands/serve/page']) {
     writeFileSync(join(folder, name), files[part])
 }
 
-for (const folder of [
-  'harness/backends/docker',
-  'harness/backends/lockstep',
-  'harness/backends/vm',
-])
+for (const folder of ['harness/backends/docker', 'harness/backends/lockstep'])
   for (const file of listFiles(folder))
     if (COPIED.test(file) && !file.includes('testing/'))
       cpSync(join(root, folder, file), join(root, 'dist', folder, file))

@@ -79,7 +79,7 @@ const replayInContainers = async (system, bug) => {
   const document = await runSchismAsJson(
     'replay',
     folder,
-    '--cluster',
+    '--backend',
     'docker',
     '--runs',
     values.containers,

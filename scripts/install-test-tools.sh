@@ -13,7 +13,7 @@ missing=()
 [[ -x /usr/bin/qemu-system-x86_64 ]] || missing+=(qemu-system-x86)
 # The package redis-server would also start a server and leave it running.
 command -v redis-server >/dev/null || missing+=(redis-tools)
-# The supervisor of --cluster lockstep is built from C, and one of its test programs is C++.
+# The supervisor of --backend lockstep is built from C, and one of its test programs is C++.
 command -v cc >/dev/null && command -v c++ >/dev/null || missing+=(gcc g++)
 if ((${#missing[@]} == 0)); then
   say 'Chromium, QEMU, Redis and gcc are installed'

@@ -104,7 +104,7 @@ const EVENTS_SECTION = [
     ['`event`', 'meaning', 'further fields'],
     [
       ['`begin`', 'the tests start', '`cases`, `matrix`, `shard`'],
-      ['`case-begin`', 'a test starts', '`name`, `cluster`, `command`'],
+      ['`case-begin`', 'a test starts', '`name`, `backend`, `command`'],
       ['`retry`', 'a test is retried after an infrastructure failure', '`name`, `nth`, `reason`'],
       ['`again`', 'a violation was repeated', '`name`, `nth`, `outcome`'],
       ['`case-end`', 'a test has ended', '`case`, as in [schism ci](#schism-ci)'],

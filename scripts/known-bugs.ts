@@ -61,19 +61,19 @@ const describeLockstep = (name: string, { lockstep }: KnownBug): readonly string
   const { affected, control } = lockstep.recorded
   const faults = lockstep.schedule?.episodes.map(({ fault }) => fault).join(' and ')
   return [
-    `npx schism replay ${name} --cluster lockstep`,
+    `npx schism replay ${name} --backend lockstep`,
     `  # ${faults === undefined ? '' : `with ${faults}: `}${affected.violations} of ${affected.runs} runs show it; ` +
       `control: ${control ? `${control.violations} of ${control.runs}` : 'none'}`,
   ]
 }
 
 const runsOnVirtualTime = ({ parameters, lockstep }: KnownBug): boolean =>
-  parameters.cluster === 'lockstep' || lockstep?.recorded !== undefined
+  parameters.backend === 'lockstep' || lockstep?.recorded !== undefined
 
 const describeHunt = ({ hunted }: KnownBug): string => {
   if (hunted === undefined) return 'not measured'
-  const { isFound, tookS, runs, cluster } = hunted
-  const where = cluster === 'lockstep' ? ' on virtual time' : ''
+  const { isFound, tookS, runs, backend } = hunted
+  const where = backend === 'lockstep' ? ' on virtual time' : ''
   return isFound
     ? `found by a default hunt (${tookS} s, run ${runs}${where})`
     : `not found in ${tookS} s (${pluralize(runs, 'run')}${where})`

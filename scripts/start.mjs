@@ -8,13 +8,13 @@ import { setUp, tryToRun } from './setup.mjs'
 const real =
   'test redis-sentinel --workload set --faults partition --time-limit 30 --expect violation:lost'
 const simulated =
-  'hunt raft --cluster sim --bug RA3 --faults partition --expect violation:stale-read'
+  'hunt raft --backend sim --bug RA3 --faults partition --expect violation:stale-read'
 
 /**
  * The built module that checks whether containers work. It is imported by URL, so that the type checker does not follow it
  * into dist/.
  */
-const probe = new URL('../dist/harness/backends/docker/require-engine.js', import.meta.url)
+const probe = new URL('../dist/harness/backends/index.js', import.meta.url)
 
 const schism = (command) => tryToRun(process.execPath, ['bin/schism.mjs', ...command.split(' ')])
 
@@ -25,8 +25,10 @@ const simulate = (reason) => {
 
 const runContainers = async () => {
   // Docker may respond and still be unable to start a container or to cut a network link.
-  const { whyNoCluster } = await import(probe.href)
-  const obstacle = await whyNoCluster().catch((error) => error.message)
+  const { backends, findObstacle } = await import(probe.href)
+  const obstacle = await findObstacle(backends.docker, { hasServers: true }).catch(
+    (error) => error.message,
+  )
   if (obstacle !== undefined) return simulate(obstacle)
   const exitCode = schism(real)
   // Do not fall back to a simulation if the run reached a verdict (0 or 1) or the user interrupted it (130).

@@ -31,6 +31,6 @@ test('npm start falls back to a simulation, with a one-line reason, if Docker re
   const { stdout, stderr } = await execa('node', [join(clone, 'scripts/start.mjs')], {
     env: { DOCKER_HOST: `tcp://127.0.0.1:${port}`, DOCKER_TLS_VERIFY: '', DOCKER_TLS_CERTDIR: '' },
   })
-  expect(stdout).toMatch(/^hunt raft --cluster sim [^\n]*$/)
+  expect(stdout).toMatch(/^hunt raft --backend sim [^\n]*$/)
   expect(stderr).toMatch(/^building schism…\nSimulating [^\n]*: the disk is full$/)
 })

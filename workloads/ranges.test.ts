@@ -26,7 +26,7 @@ test.each(extremes)(
     const options = { [name]: String(value) }
     const request = { system, workload, options, seed: 1, timeLimitS: 2, rate: 50 }
     const { simulated, proofs } = await simulateRun(
-      planRun({ ...request, cluster: 'sim' }, catalog),
+      planRun({ ...request, backend: 'sim' }, catalog),
     )
     expect(listErrorReasons(simulated.verdict)).toEqual([])
     // Expect no violation, except from `files` with `stale-ms`: at 0, that workload demands more than the file system

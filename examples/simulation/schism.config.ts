@@ -4,6 +4,6 @@ import type { CiOptions } from 'schism'
 export default {
   findings: 'findings',
   runs: [
-    { system: './tokens.ts', faults: 'dead-battery', cluster: 'sim', timeLimit: '5s', seeds: 2 },
+    { system: './tokens.ts', faults: 'dead-battery', backend: 'sim', timeLimit: '5s', seeds: 2 },
   ],
 } satisfies CiOptions

@@ -1,6 +1,6 @@
 /**
- * The interface between a run and any kind of cluster: start it, wait until it is ready, save its logs, remove it.
- * Containers and simulations both implement it.
+ * The interface between a run and its cluster: start it, wait until it is ready, save its logs, remove it. Every backend
+ * implements it.
  */
 
 import type { Observation } from '../../checkers/shared/fault-events.ts'
@@ -142,10 +142,7 @@ export interface Environment {
 }
 
 /** An environment that uses real time, for clusters that are not simulated. */
-export const realEnvironment = (
-  kind: Pick<ClusterKind, 'up'>,
-  clock = realClock(),
-): Environment => {
+export const realEnvironment = (starter: ClusterStarter, clock = realClock()): Environment => {
   return {
     clock,
     origin: wallTime(),
@@ -156,7 +153,7 @@ export const realEnvironment = (
     drive: (work) => work,
     up: async (request) => {
       for (const driver of request.system.drivers ?? []) await driver.load(request)
-      return kind.up(request)
+      return starter.up(request)
     },
   }
 }
@@ -168,9 +165,10 @@ export interface CleanReport {
   readonly volumes: readonly string[]
   readonly folders: readonly string[]
   readonly images: readonly string[]
+  readonly cacheEntries: readonly string[]
 }
 
-/** The result of checking one requirement or optional feature of a kind of cluster on this machine. */
+/** The result of checking one requirement or optional feature of a backend on this host. */
 export interface SupportCheck {
   readonly name: string
   /** `missing` prevents all runs; `limited` only rules out some faults. */
@@ -179,19 +177,8 @@ export interface SupportCheck {
   readonly says: string
 }
 
-export interface ClusterKind {
+export interface ClusterStarter {
   up(request: ClusterRequest): Promise<RunningCluster>
-  /**
-   * Removes what dead controllers left on this machine. With `all`, also removes the runs of other live controllers; with
-   * `kept`, also the clusters that were left running on purpose.
-   * @throws EnvironmentError naming what could not be removed
-   */
-  clean(options: { readonly all: boolean; readonly kept?: boolean }): Promise<CleanReport>
-  /**
-   * Checks which requirements and abilities this machine has. Abilities can be tested only once the images exist.
-   * @param building if given, missing images are built first
-   */
-  support(building?: Pick<ClusterRequest, 'progress' | 'signal'>): Promise<readonly SupportCheck[]>
 }
 
 /** The nodes and helpers that clients connect to. */

@@ -23,7 +23,7 @@ import { catchMessages } from './errors.ts'
 /** Whether a process can be paused, and can be asked to end by a signal. */
 export const hasSignals = !isWindows
 
-/** Why this host cannot run the deterministic machine or the supervisor; undefined if it can. */
+/** Why this host cannot run the supervisor; undefined if it can. */
 export const whyNotLinuxOnX64 = (): string | undefined =>
   process.platform === 'linux' && process.arch === 'x64'
     ? undefined

@@ -51,7 +51,7 @@ test('an unhandled rejection in a process of a hunt fails its run', async () => 
     export default { ...store, ready: async () => void Promise.reject(new Error('forgotten')) }`,
   )
   const { exitCode, stdout, stderr } = await startSchism(
-    'hunt ./store.mjs --cluster sim --runs 1 --jobs 1 --time-limit 1 --seed 1'.split(' '),
+    'hunt ./store.mjs --backend sim --runs 1 --jobs 1 --time-limit 1 --seed 1'.split(' '),
     { cwd },
   ).child
   expect([exitCode, `${stdout}${stderr}`]).toEqual([253, expect.stringContaining('forgotten')])

@@ -1,8 +1,11 @@
 /** `schism bisect`: finds the first release, image or commit of the tested system that shows a finding. */
+
 import { join } from 'node:path'
 import { conclude, INTERRUPTION } from '../../results/outcome.ts'
 import { ERROR_RATE } from '../../results/sequential-test.ts'
 import { storeFolders } from '../../results/store.ts'
+import { testsProgram } from '../../results/user-system.ts'
+import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import { withExecutors } from '../commands/execution.ts'
 import {
@@ -97,8 +100,8 @@ const listBuilds = async (
   const [way = 'versions', other] = ways.filter((name) => args[name] !== undefined)
   if (other !== undefined) throw new UsageError(`--${way}: cannot be combined with --${other}`)
   if (way !== 'commits' && args.build) throw new UsageError('--build: only works with --commits')
-  if (way === 'images' && run.cluster !== 'docker' && run.cluster !== 'vm')
-    throw new UsageError(`--images: ${run.system} did not run in containers; use --commits`)
+  if (way === 'images' && (!backends[run.backend].runsImages || testsProgram(run)))
+    throw new UsageError(`--images: ${run.system} did not run from an image; use --commits`)
   const builds =
     way === 'commits'
       ? await listCommits(args.commits!, run)

@@ -94,8 +94,7 @@ test.each([
   ['check --follow -', 'can be read only once'],
   ['check --follow a.jsonl b.jsonl', 'found 2 histories'],
   ['check --follow a.jsonl --sort-by-time', 'a later line may come first'],
-  ['test raft --cluster vm --stop-on-violation', 'does not work with --cluster vm'],
-  ['test raft --cluster sim --keep-cluster', 'only works with containers'],
+  ['test raft --backend sim --keep-cluster', 'only works with containers'],
 ])('%s is rejected with a one-line error', async (command, message) => {
   const { exitCode, stderr } = await schism(...command.split(' '))
   expect([exitCode, stderr.split('\n')]).toEqual([254, [expect.stringContaining(message)]])

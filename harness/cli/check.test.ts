@@ -375,7 +375,7 @@ describe('many files', () => {
 
 test('checking a run folder also checks availability and adds notes about the logs', async () => {
   const store = join(folder, 'runs')
-  const options = ['--cluster', 'sim', '--time-limit', '3', '--seed', '1', '--store', store]
+  const options = ['--backend', 'sim', '--time-limit', '3', '--seed', '1', '--store', store]
   await schism('test', 'raft', '--workload', 'register', ...options)
   const run = join(store, 'latest')
   appendFileSync(join(run, 'logs', 'n1.log'), '0.1 panic: index out of range\n')

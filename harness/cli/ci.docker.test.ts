@@ -32,7 +32,7 @@ const begun = async (store: string): Promise<string> => {
 }
 
 test('Ctrl-C during a run exits with 130, keeps its files and removes its containers', async () => {
-  const run = { system: 'raft', workload: 'register', cluster: 'docker', timeLimit: 120, seeds: 2 }
+  const run = { system: 'raft', workload: 'register', backend: 'docker', timeLimit: 120, seeds: 2 }
   writeFileSync(join(folder, 'c.json'), JSON.stringify({ runs: [run] }))
   const command = [join(root, 'bin', 'schism.mjs'), 'ci', 'c.json', '--output', 'out', '--quiet']
   const running = execa('node', command, { reject: false, cwd: folder, all: true })

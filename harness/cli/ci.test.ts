@@ -205,7 +205,7 @@ test('Ctrl-C keeps the results so far, writes the reports and returns 130', asyn
 
 test('test and hunt also write a JUnit file, and reject an unwritable path before they start', async () => {
   const fileOf = (name: string): string => readFileSync(join(folder, name), 'utf8')
-  const sim = ['test', 'raft', '--cluster', 'sim', '--quiet']
+  const sim = ['test', 'raft', '--backend', 'sim', '--quiet']
   const found = await start([...sim, '--plan', plan, '--junit', 'test.xml'])
   expect(found.exitCode).toBe(1)
   expect(fileOf('test.xml')).toMatch(

@@ -33,9 +33,9 @@ export const ciCommand = defineCommand({
     budget: { ...budgetOption, usually: 'none; if it is too short, a sample of the tests runs' },
     shard: { type: 'text', summary: 'run only this part of the tests: 1/3, 2/3, …' },
     seed: { ...runParameters.seed, usually: '1' },
-    cluster: {
-      ...runParameters.cluster,
-      choices: [...runParameters.cluster.choices, 'auto'],
+    backend: {
+      ...runParameters.backend,
+      choices: [...runParameters.backend.choices, 'auto'],
       summary: 'where to run entries that do not say it; auto: docker if an engine answers',
       usually: 'auto',
     },
@@ -59,10 +59,10 @@ export const ciCommand = defineCommand({
   async run(args, signal) {
     const format = parseOutputFormat(args)
     const { path: source, config: written, resolvePath } = await loadConfig(args.config)
-    const { budget, unfinished, jobs, retries, again, seed, cluster } = args
+    const { budget, unfinished, jobs, retries, again, seed, backend } = args
     const config = {
       ...written,
-      ...defined({ budget, unfinished, jobs, retries, again, seed, cluster }),
+      ...defined({ budget, unfinished, jobs, retries, again, seed, backend }),
     }
     const shard = args.shard === undefined ? undefined : parseShard(args.shard)
     const catalog = await loadCatalog(undefined, ['systems', 'protocols'])

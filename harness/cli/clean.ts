@@ -1,9 +1,8 @@
 /** `schism clean`: removes what killed runs left behind. */
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { pluralize } from '../../results/report/text.ts'
-import { dockerCluster } from '../backends/docker/docker.ts'
-import { requireEngine } from '../backends/docker/require-engine.ts'
-import { cleanMachineCache } from '../backends/lockstep/servers/cache.ts'
+import type { CleanReport } from '../backends/cluster.ts'
+import { backends } from '../backends/index.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
 const options = {
@@ -20,10 +19,17 @@ export const cleanCommand = defineCommand({
 })
 
 async function clean(args: Arguments<typeof options>): Promise<readonly Conclusion[]> {
-  await requireEngine()
-  const removed = {
-    ...(await dockerCluster.clean({ all: args.all ?? false, kept: true })),
-    snapshots: cleanMachineCache(),
+  const reports: Partial<CleanReport>[] = []
+  for (const backend of Object.values(backends))
+    reports.push(await backend.clean({ all: args.all ?? false, kept: true }))
+  const list = (kind: keyof CleanReport) => reports.flatMap((report) => report[kind] ?? [])
+  const removed: CleanReport = {
+    containers: list('containers'),
+    networks: list('networks'),
+    volumes: list('volumes'),
+    folders: list('folders'),
+    images: list('images'),
+    cacheEntries: list('cacheEntries'),
   }
   if (args.json) printJson(removed)
   else {
@@ -32,7 +38,7 @@ async function clean(args: Arguments<typeof options>): Promise<readonly Conclusi
       pluralize(removed.networks.length, 'network'),
       pluralize(removed.volumes.length, 'volume'),
       pluralize(removed.images.length, 'image'),
-      pluralize(removed.snapshots.length, 'snapshot or disk', 'snapshots and disks'),
+      pluralize(removed.cacheEntries.length, 'cache entry', 'cache entries'),
     ]
     console.log(`removed ${counts.join(', ')}`)
   }

@@ -29,13 +29,16 @@ export const runCommandLine = async (
 ): Promise<ExitCode> => {
   const interrupts = new Interrupts(giveUp)
   try {
-    return exitCodeOf(await carryOut(argv, interrupts))
+    return exitCodeOf(await carryOut(argv.map(renameOption), interrupts))
   } catch (error) {
     return exitCodeOf([reportError(error, argv.includes('--verbose'))])
   } finally {
     interrupts.close()
   }
 }
+
+/** `--cluster` is the former name of `--backend`. */
+const renameOption = (word: string): string => word.replace(/^--cluster(?==|$)/, '--backend')
 
 const carryOut = async (
   argv: readonly string[],

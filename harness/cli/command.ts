@@ -21,7 +21,7 @@ import { cleanText } from '../base/foreign-text.ts'
 /** The headings under which `--help` lists options, in their order. */
 export const optionGroups = {
   system: 'Your own system:',
-  run: 'Workload and cluster:',
+  run: 'Workload and backend:',
   faults: 'Faults:',
   expectations: 'What must hold:',
   search: 'Search:',

@@ -66,7 +66,7 @@ describe('--json prints a document that matches its schema', () => {
   test.each([
     [
       'test',
-      ['test', 'raft', '--cluster', 'sim', '--bug', 'RA3', '--time-limit', '3', '--runs', '2'],
+      ['test', 'raft', '--backend', 'sim', '--bug', 'RA3', '--time-limit', '3', '--runs', '2'],
     ],
     ['hunt', ['hunt', 'raft', '--seeds', '1..2', '--time-limit', '2', '--jobs', '1']],
     ['check', ['check', 'history.jsonl', 'history.edn', '--witness']],
@@ -96,7 +96,7 @@ describe('--json prints a document that matches its schema', () => {
   })
 
   test('for ci and merge', async () => {
-    const quick = { system: 'raft', workload: 'register', cluster: 'sim', timeLimit: 2 }
+    const quick = { system: 'raft', workload: 'register', backend: 'sim', timeLimit: 2 }
     writeFileSync(join(folder, 'one.json'), JSON.stringify({ runs: [quick] }))
     fits('ci', (await schism('ci', 'one.json', '--output', 'shard', '--json')).stdout)
     fits('merge', (await schism('merge', 'shard', '--output', 'all', '--json')).stdout)
@@ -162,7 +162,7 @@ describe('the examples of --help', () => {
   })
 
   test('of ci and merge run without a usage error', async () => {
-    const tiny = { system: 'raft', workload: 'register', cluster: 'sim', timeLimit: 1, seeds: 3 }
+    const tiny = { system: 'raft', workload: 'register', backend: 'sim', timeLimit: 1, seeds: 3 }
     const text = JSON.stringify({ runs: [tiny], unfinished: 'pass' })
     writeFileSync(join(folder, 'schism.config.ts'), `export default ${text}`)
     writeFileSync(join(folder, 'gate.config.json'), text)
@@ -186,7 +186,7 @@ describe('the examples of --help', () => {
   test('of test fail only because of the missing engine', async () => {
     const command = await commands.test!()
     const simple = command.examples.filter(([example]) => /^test [a-z]/.test(example))
-    const real = simple.filter(([example]) => !example.includes('--cluster sim'))
+    const real = simple.filter(([example]) => !example.includes('--backend sim'))
     expect(real.length).toBeGreaterThan(2)
     const ended = await Promise.all(
       real.map(([example]) => schism(...splitWords(example), '--quiet')),

@@ -96,7 +96,7 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
     clean: {
       command: 'clean',
       describe:
-        'remove containers, networks and volumes that killed runs and --keep-cluster left behind, unused images, and snapshots',
+        'remove containers, networks and volumes that killed runs and --keep-cluster left behind, unused images, and caches',
       load: async () => (await import('./clean.ts')).cleanCommand,
     },
     completion: {

@@ -16,6 +16,8 @@ test('doctor says so if only programs can run on virtual time', async () => {
   expect(JSON.parse(stdout).support).toContainEqual({
     name: 'lockstep',
     state: 'limited',
-    says: expect.stringMatching(/^runs programs .* cannot run real systems here .*--cluster vm/),
+    says: expect.stringMatching(
+      /^runs programs .* cannot run real systems here .*only in containers/,
+    ),
   })
 })

@@ -2,9 +2,8 @@
 
 import chalk from 'chalk'
 import { type Conclusion, concludeWith, VALID } from '../../results/outcome.ts'
-import { examineEngine } from '../backends/docker/examine.ts'
-import { checkLockstep } from '../backends/lockstep/environment.ts'
-import { checkQemu } from '../backends/vm/qemu.ts'
+import type { SupportCheck } from '../backends/cluster.ts'
+import { backends } from '../backends/index.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
@@ -15,11 +14,9 @@ export const doctorCommand = defineCommand({
 
 async function doctor(args: Arguments, signal: AbortSignal): Promise<readonly Conclusion[]> {
   const catalog = await loadCatalog()
-  const support = [
-    ...(await examineEngine({ progress: console.error, signal })),
-    await checkLockstep(),
-    await checkQemu(),
-  ]
+  const support: SupportCheck[] = []
+  for (const backend of Object.values(backends))
+    support.push(...((await backend.examine?.({ progress: console.error, signal })) ?? []))
   if (args.json) printJson({ support })
   else {
     const width = Math.max(...support.map(({ name }) => name.length))

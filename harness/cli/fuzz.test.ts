@@ -2,6 +2,7 @@
  * 20,000 mutated inputs go through the readers of options, plans, configurations, compose files and histories, up to the
  * point where a run would start. Each must be accepted or refused, and soon: exit code 255 and hangs are bugs.
  */
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,6 +15,7 @@ import { readHistoryFrom } from '../../results/formats/read.ts'
 import { historyWriters } from '../../results/formats/write.ts'
 import { readRun } from '../../results/read-run.ts'
 import { parseParameter } from '../../results/run-parameters.ts'
+import { listAccepting } from '../backends/choose.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { UsageError } from '../base/errors.ts'
@@ -66,7 +68,7 @@ const fuzz = async <T>(count: number, inputs: fc.Arbitrary<T>, read: (input: T) 
 }
 
 const commandLines = [
-  'test raft --cluster sim -w set -f partition,kill --time-limit 3s --rate 30 --nodes 3 --seed 1',
+  'test raft --backend sim -w set -f partition,kill --time-limit 3s --rate 30 --nodes 3 --seed 1',
   'test etcd -o reads=serializable -t isolate-leader-then-heal:for=5 --version n1=3.5 --expect violation:stale',
   'test --hosts n1=a:1,b:2 --client redis --name db --expect-latency p50=4ms --operation-timeout 1s',
   'hunt raft --budget 1m --runs 5 --bug RA3 --jobs 2',
@@ -78,9 +80,9 @@ const commandLines = [
 const planTest: Command['run'] = async (args) => {
   const system = await resolveSystem(parseSystem(args as never), { catalog, folder })
   const { parameters } = args
-  const cluster = system.cluster?.names[0] ?? 'docker'
+  const backend = listAccepting({ target: system })[0]!.name
   const options = parsePlugInOptions(args as never)
-  planRun(makeRequest({ system, cluster, parameters, options, warn }), system.catalog)
+  planRun(makeRequest({ system, backend, parameters, options, warn }), system.catalog)
   return []
 }
 
@@ -120,7 +122,7 @@ test('mutated option values are accepted or refused, without a crash or a hang',
     const parsed = parseParameter(name, text)
     if ('problem' in parsed) throw new UsageError(parsed.problem)
     const parameters = { [name]: parsed.value }
-    planRun(makeRequest({ system, cluster: 'docker', parameters, options: {}, warn }), catalog)
+    planRun(makeRequest({ system, backend: 'docker', parameters, options: {}, warn }), catalog)
   })
 })
 
@@ -142,7 +144,7 @@ test('mutated plans and findings are accepted or refused, without a crash or a h
   const inputs = fc.oneof(...samples.map((sample) => mutatedData(sample, oddInPlans)))
   await fuzz(440, inputs, (text) => {
     const planFile = write('plan.json', text)
-    const input = { system, cluster: 'sim', parameters: {}, options: {}, planFile, warn } as const
+    const input = { system, backend: 'sim', parameters: {}, options: {}, planFile, warn } as const
     planRun(makeRequest(input), catalog)
   })
 })
@@ -163,7 +165,7 @@ test('mutated configurations are accepted or refused, without a crash or a hang'
     budget: '10m',
     findings: 'findings',
     jobs: 2,
-    cluster: 'auto',
+    backend: 'auto',
     runs: [
       { system: 'raft', workload: 'set', faults: 'kill', timeLimit: '3s', options: { bug: 'RA3' } },
       { system: [hosts], seeds: [1], nodes: 1, rate: [10], expect: 'violation' },

@@ -89,7 +89,7 @@ describe('a hunt', () => {
 
 describe('a finding', () => {
   const replay = (...args: string[]) =>
-    schism('test', 'raft', '--cluster', 'sim', '--json', ...args)
+    schism('test', 'raft', '--backend', 'sim', '--json', ...args)
 
   test('is replayed byte for byte from its plan', async () => {
     const { exitCode, stdout, stderr } = await replay('--plan', planFile)
@@ -136,7 +136,7 @@ describe('a one-line error is printed', () => {
 
   test.each([
     [['hunt', 'raft', '--bug', 'RA99'], /bug=RA99: expected none or RA1 or/],
-    [['test', 'raft', '--cluster', 'sim', '--bug', 'RA99'], /bug=RA99: expected none or RA1 or/],
+    [['test', 'raft', '--backend', 'sim', '--bug', 'RA99'], /bug=RA99: expected none or RA1 or/],
     [['test', 'etcd', '--bug', 'RA3'], /--option bug: unknown/],
     [['hunt', 'raft', '--seeds', 'many'], /--seeds many: expected FROM\.\.TO/],
     [['hunt', 'raft', '--seeds', '9..1'], /--seeds 9\.\.1: the end is smaller than the start/],
@@ -146,7 +146,7 @@ describe('a one-line error is printed', () => {
     [['hunt', 'rafd'], /unknown system "rafd"; did you mean "raft"\?/],
     [['test', 'raft', '--seed', 'x'], /--seed x: expected an integer/],
     [['test', 'raft', '--runs', '0'], /--runs 0: expected an integer from 1/],
-    [['test', 'etcd', '--cluster', 'sim'], /cannot simulate etcd, only the reference systems/],
+    [['test', 'etcd', '--backend', 'sim'], /cannot simulate etcd, only the reference systems/],
   ])('for the invalid arguments %j', (args, says) => line(args, 254, says))
 
   test('for a damaged finding, or a finding of another system', async () => {
@@ -158,10 +158,10 @@ describe('a one-line error is printed', () => {
     const older = changed('older', { version: 7 })
     await line(['test', 'raft', '--plan', older], 254, /older\.json: version: /)
     const bug = changed('bug', { options: { ...optionsOf(planFile), bug: 'RA99' } })
-    await line(['test', 'raft', '--plan', bug, '--cluster', 'sim'], 254, /RA99: expected none/)
+    await line(['test', 'raft', '--plan', bug, '--backend', 'sim'], 254, /RA99: expected none/)
   })
 
-  test.each([[['test', 'raft', '--cluster', 'docker', '--quiet']], [['hunt', 'etcd']]])(
+  test.each([[['test', 'raft', '--backend', 'docker', '--quiet']], [['hunt', 'etcd']]])(
     'if %j needs containers and there is no engine',
     (args) => line(args, 253, /[Dd]ocker|engine/),
   )

@@ -98,7 +98,7 @@ const recordHunt = (
     system: hunt.system,
     workload: hunt.workload ?? 'any',
     faults: hunt.faults?.join(',') ?? 'any',
-    cluster: hunt.cluster,
+    backend: hunt.backend,
     seed: runs[0]?.seed ?? 0,
     ...deriveOutcomeFields(summary),
     says: summary.reasons[0]?.message ?? describeCounts(coverage),

@@ -11,7 +11,7 @@ import {
 } from '../../checkers/core/options.ts'
 import { defined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
-import { whyNoCluster } from '../backends/docker/require-engine.ts'
+import { backends, findObstacle } from '../backends/index.ts'
 import { openEngine } from '../backends/shared/engine/engine.ts'
 import { findArchitecture, listMissingVersions } from '../backends/shared/engine/processor.ts'
 import { listSystemVersions } from '../backends/shared/versions.ts'
@@ -40,7 +40,7 @@ interface Entry {
 
 async function list(args: Arguments): Promise<readonly Conclusion[]> {
   const catalog = await loadCatalog()
-  const reason = await whyNoCluster()
+  const reason = await findObstacle(backends.docker, { hasServers: true })
   const processor = reason === undefined ? await findArchitecture(openEngine()) : undefined
   const contents = describeCatalog(catalog, reason, processor)
   if (args.json) printJson(contents)

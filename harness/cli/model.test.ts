@@ -71,7 +71,7 @@ describe('the run argument of a command', () => {
   })
 
   test('can be minimized if it is a simulation, and the finding replays', async () => {
-    const run = 'test raft --cluster sim --bug RA4 -w register --time-limit 3 --seed 1'
+    const run = 'test raft --backend sim --bug RA4 -w register --time-limit 3 --seed 1'
     const { folder } = JSON.parse((await schism(...run.split(' '), '--json')).stdout)
     // The limit is real time. On a busy machine it may pass before the first step, so it grows until the run has shrunk.
     const shrink = async (seconds: number): Promise<string> => {

@@ -2,10 +2,8 @@
 
 import { quote } from '../../results/command-line.ts'
 import { defined } from '../../results/defined.ts'
-import type { RunRecord } from '../../results/run.ts'
-import { testsProgram } from '../../results/user-system.ts'
-import { whyNoLockstep } from '../backends/lockstep/environment.ts'
-import { whyNotLinuxOnX64 } from '../base/platform.ts'
+import { findAlternative, toDemand } from '../backends/choose.ts'
+import { backends, findObstacle } from '../backends/index.ts'
 import { findRunArgument } from '../search/replay/find-run.ts'
 import {
   loadRecordedRun,
@@ -49,14 +47,6 @@ export const recordedRunOptions = {
   ...storeOption,
 } as const
 
-/** Says why this host cannot execute the run on its exact backend. Returns undefined if it can. */
-const findObstacle = async ({ cluster }: RunRecord): Promise<string | undefined> => {
-  const why = cluster === 'lockstep' ? await whyNoLockstep() : whyNotLinuxOnX64()
-  if (why === undefined) return undefined
-  if (cluster === 'lockstep') return `virtual time ${why}`
-  return cluster === 'vm' ? `the deterministic machine ${why}` : undefined
-}
-
 /** Loads the run that the command names, and its system. @throws UsageError, StoreError */
 export const openRecordedRun = async (
   command: string,
@@ -73,17 +63,19 @@ export const openRecordedRun = async (
     ...(args['plug-in'].length > 0 && { plugIns: args['plug-in'] }),
     ...(hasSystem && { system: (workload) => parseSystem({ ...args, parameters: { workload } }) }),
   }
-  const load = (cluster: ReplayOverrides['cluster']) =>
-    loadRecordedRun(found, { ...changes, cluster, options: parsePlugInOptions(args) }, named)
-  let recorded = await load(changes.cluster)
+  const load = (backend: ReplayOverrides['backend']) =>
+    loadRecordedRun(found, { ...changes, backend, options: parsePlugInOptions(args) }, named)
+  let recorded = await load(changes.backend)
   // A queue worker may be able to run the recorded backend even if this host cannot.
-  const isChosen = changes.cluster !== undefined || args.queue !== undefined
-  const obstacle = isChosen ? undefined : await findObstacle(recorded.run)
-  if (obstacle !== undefined) {
-    const isProgram = testsProgram(recorded.run)
-    const other = isProgram ? 'real time, which does' : 'containers, which do'
-    warn(`${args.run}: ${obstacle}; using ${other} not repeat a run exactly`)
-    recorded = await load(isProgram ? 'programs' : 'docker')
+  const isChosen = changes.backend !== undefined || args.queue !== undefined
+  const { run, found: target } = recorded
+  const backend = backends[run.backend]
+  const other =
+    !isChosen && backend.isInspectable && findAlternative(toDemand(run, target), backend.name)
+  const obstacle = other && (await findObstacle(backend, { hasServers: !target.program }))
+  if (other && obstacle) {
+    warn(`${args.run}: ${obstacle}; using --backend ${other}, which does not repeat a run exactly`)
+    recorded = await load(other)
   }
   for (const line of recorded.differences) warn(`${args.run}: ${line}`)
   return recorded

@@ -11,7 +11,7 @@ afterAll(() => rmSync(store, { recursive: true }))
 
 test('a simulated finding replays twice in containers, and reproduces its dirty read without faults', async () => {
   const finding = join(root, 'corpus/findings/raft/RA4')
-  const asked = ['replay', finding, '--cluster', 'docker', '--runs', '2', '--json']
+  const asked = ['replay', finding, '--backend', 'docker', '--runs', '2', '--json']
   const { stdout, stderr } = await execa(
     'node',
     [join(root, 'bin/schism.mjs'), ...asked, '--store', store],

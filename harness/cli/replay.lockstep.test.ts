@@ -34,12 +34,12 @@ test('the stored finding of a program runs only if the user names the program, a
 test("CI replays a finding on virtual time, and runs entries on the configuration's backend", async () => {
   const system = { program: './once.mjs', workload: 'broadcast' }
   const entry = { system, nodes: 1, timeLimit: 1, options: { 'settle-ms': 1 } }
-  const config = { cluster: 'programs', findings: 'findings', again: 0, jobs: 1, runs: [entry] }
+  const config = { backend: 'programs', findings: 'findings', again: 0, jobs: 1, runs: [entry] }
   writeFileSync(join(cwd, 'schism.config.json'), JSON.stringify(config))
   const { stdout, stderr } = await schism('ci', '--json')
   expect(JSON.parse(stdout).cases, stderr).toMatchObject([
-    { cluster: 'lockstep', result: 'violation' },
-    { cluster: 'programs', result: 'passed' },
+    { backend: 'lockstep', result: 'violation' },
+    { backend: 'programs', result: 'passed' },
   ])
 })
 
@@ -74,7 +74,7 @@ test('a branch repeats the run up to its moment, and then gives messages other d
     'test',
     '--program',
     join(cwd, 'once.mjs'),
-    '--cluster=lockstep',
+    '--backend=lockstep',
     ...words.split(' '),
   )
   // The checker's thread needs the built code.
@@ -93,7 +93,7 @@ test('a branch repeats the run up to its moment, and then gives messages other d
 
 test('a program that does not start gets a hint about the sandbox', async () => {
   const { exitCode, stdout } = await schism('test', ...writeScript('exit 3'), '--json')
-  expect([exitCode, stdout]).toEqual([253, expect.stringMatching(/no network.*--cluster programs/)])
+  expect([exitCode, stdout]).toEqual([253, expect.stringMatching(/no network.*--backend programs/)])
 })
 
 test.each([
@@ -105,14 +105,16 @@ test.each([
     ...writeScript(`(sleep 0.1; ${command}; kill $$) &`),
   )
   expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
-    /^UNKNOWN.*the sandbox may have caused that; use --cluster programs/,
+    /^UNKNOWN.*the sandbox may have caused that; use --backend programs/,
   )
   expect(exitCode).toBe(2)
 })
 
 test('more nodes than the supervisor has are refused', async () => {
-  const { stdout } = await schism('test', '--program=./once.mjs', '-w', 'echo', '--nodes=300')
-  expect(stdout).toContain('at most 200 nodes; use --cluster programs')
+  const words = ['--program=./once.mjs', '-w', 'echo', '--nodes=300', '--backend=lockstep']
+  expect((await schism('test', ...words)).stderr).toContain(
+    'at most 200 nodes; use --backend programs',
+  )
 })
 
 test('a program can be a relative link out of its project', async () => {

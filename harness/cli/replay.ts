@@ -1,15 +1,17 @@
 /**
- * `schism replay`: executes a run, a finding or a known bug again. In the deterministic machine and under the supervisor, it
- * can also stop the run, or branch from it.
+ * `schism replay`: executes a run, a finding or a known bug again. On virtual time, it can
+ * also stop the run, or branch from it.
  */
+import { listAccepting, toDemand } from '../backends/choose.ts'
+import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import { withExecutors } from '../commands/execution.ts'
 import { planReplay } from '../commands/replay.ts'
 import { type Arguments, defineCommand } from './command.ts'
 import { createContext } from './execution.ts'
 import { openRecordedRun, recordedRunArgument, recordedRunOptions } from './recorded.ts'
-import { openLockstepShell } from './replay-lockstep.ts'
-import { machineOptions, openVmShell, parseStop, replayWithBranches } from './replay-machine.ts'
+import { inspectionOptions, parseStop, replayWithBranches } from './replay-branches.ts'
+import { replayWithStop } from './replay-stop.ts'
 import { repetitionOptions, runAndReport } from './run-jobs.ts'
 import { resolveStore, seedsOption } from './shared-options.ts'
 
@@ -24,14 +26,14 @@ const options = {
   ...repetitionOptions,
   budget: { ...repetitionOptions.budget, usually: 'none; with --branch 10m' },
   seeds: seedsOption,
-  ...machineOptions,
+  ...inspectionOptions,
   ...recordedRunOptions,
 } as const
 
 export const replayCommand = defineCommand({
   positional: recordedRunArgument,
   parameters: {
-    cluster: AS_RECORDED,
+    backend: AS_RECORDED,
     systemVersion: AS_RECORDED,
     image: AS_RECORDED,
     promise: AS_RECORDED,
@@ -39,17 +41,17 @@ export const replayCommand = defineCommand({
   },
   options,
   examples: [
-    ['replay latest', 'on virtual time or in the vm, the same history byte for byte'],
+    ['replay latest', 'on virtual time, the same history byte for byte'],
     ['replay valkey-torn-log', 'a known bug: acknowledged writes are lost after a power failure'],
     [
-      'replay corpus/findings/raft/RA3 --cluster docker --runs 5',
+      'replay corpus/findings/raft/RA3 --backend docker --runs 5',
       'a simulated finding in containers',
     ],
     [
       'replay corpus/findings/raft/RA3 --bug none --seeds 1..100',
       'is it gone in the correct build?',
     ],
-    ['replay latest --stop-at 8.06s', 'a shell, with all nodes stopped (lockstep or vm)'],
+    ['replay latest --stop-at 8.06s', 'a shell, with all nodes stopped (on virtual time)'],
     ['replay latest --branch --budget 10m', 'the moment after which every branch fails'],
   ],
   async run(args, signal) {
@@ -67,20 +69,19 @@ export const replayCommand = defineCommand({
       return [await runAndReport(args, planReplay(recorded, request), context)]
     }
     const { run } = recorded
-    if (run.cluster !== 'vm' && run.cluster !== 'lockstep') {
-      const advice = `; "schism shrink ${args.run} --cluster vm" finds the violation there`
-      throw new UsageError(
-        `--${mode}: only works in the deterministic machine and with --cluster lockstep${run.cluster === 'docker' ? advice : ''}`,
-      )
+    if (!backends[run.backend].isInspectable) {
+      const able = listAccepting(toDemand(run, recorded.found)).find((one) => one.isInspectable)
+      const advice =
+        able && `; "schism shrink ${args.run} --backend ${able.name}" looks for the violation there`
+      throw new UsageError(`--${mode}: only works with processes on virtual time${advice ?? ''}`)
     }
-    const openShell = run.cluster === 'vm' ? openVmShell : openLockstepShell
     const session = { title: `schism replay ${run.system}`, runs: [run] }
     return withExecutors(context, session, async (execution) => {
       const replay = { recorded, execution, progress: context.progress, signal }
       return [
         await (stop === undefined
           ? replayWithBranches(args, replay)
-          : openShell(args, replay, stop)),
+          : replayWithStop(args, replay, stop)),
       ]
     })
   },
@@ -96,8 +97,7 @@ const checkMode = (args: Arguments<typeof options>) => {
       ? (['json', 'queue', 'junit'] as const).find((name) => args[name] !== undefined)
       : undefined)
   if (clash !== undefined) throw new UsageError(`--${mode}: cannot be combined with --${clash}`)
-  for (const name of ['exec', 'gdb'] as const)
-    if (args[name] !== undefined && mode !== 'stop-at')
-      throw new UsageError(`--${name}: only works with --stop-at`)
+  if (args.exec !== undefined && mode !== 'stop-at')
+    throw new UsageError('--exec: only works with --stop-at')
   return mode
 }

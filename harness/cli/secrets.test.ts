@@ -85,7 +85,7 @@ test('ci writes no secret to its files, whether the secret comes from a variable
     runs: [
       { system: { ...compose, client: 'redis' } },
       { system: { ...compose, client: `postgres:${SECRET}-2`, name: 'b' } },
-      { system: './store.mjs', cluster: 'sim', timeLimit: 1, options: { password: SECRET } },
+      { system: './store.mjs', backend: 'sim', timeLimit: 1, options: { password: SECRET } },
     ],
   })
   await run({ ANY_NAME: SECRET }, 'ci', '--output', 'results/ci', '--events', '--jobs', '1')
@@ -99,7 +99,7 @@ test('ci writes no secret to its files, whether the secret comes from a variable
 
 test('a hunt, its child processes and its finding show no secret, and neither does serve', async () => {
   const words =
-    `hunt ./store.mjs --cluster sim -o mode=lose-writes -o password=${SECRET} --faults none --time-limit 1 ` +
+    `hunt ./store.mjs --backend sim -o mode=lose-writes -o password=${SECRET} --faults none --time-limit 1 ` +
     `--jobs 1 --keep results/findings`
   const { exitCode, stdout, stderr } = await startSchism(words.split(' '), { cwd }).child
   expect(exitCode, stderr).toBe(1)
@@ -107,7 +107,7 @@ test('a hunt, its child processes and its finding show no secret, and neither do
   expect(stdout + stderr).not.toContain(SECRET)
   expect(listLeaks(join(cwd, 'results'))).toEqual([])
 
-  const stored = `test ./store.mjs --cluster sim -o password=${SECRET} --time-limit 1`
+  const stored = `test ./store.mjs --backend sim -o password=${SECRET} --time-limit 1`
   await run({}, ...stored.split(' '))
   const { id } = JSON.parse(read('runs/latest/run.json'))
   const server = startSchism(['serve', '--port', '0', '--quiet'], { cwd })
@@ -134,7 +134,7 @@ test('a hunt, its child processes and its finding show no secret, and neither do
 })
 
 test('the JUnit file of a hunt shows a variable name in place of a password, even one too short to mask', async () => {
-  const hunt = 'hunt ./store.mjs --cluster sim --time-limit 1 --faults none'
+  const hunt = 'hunt ./store.mjs --backend sim --time-limit 1 --faults none'
   const more = '-o password=pw1 --runs 1 --jobs 1 --junit results/hunt.xml'
   await run({}, ...`${hunt} ${more}`.split(' '))
   const junit = read('hunt.xml').replaceAll('&apos;', "'")
@@ -160,7 +160,7 @@ test.each([
   'test --hosts postgres://app:a,marked-1@db:5432 --client postgres',
   'test --hosts db:1 --client etcd:marked-2',
   'test postgres://app:marked-3@db',
-  'test raft --cluster sim --queue rediz://marked-4@db',
+  'test raft --backend sim --queue rediz://marked-4@db',
   `check ${ESCAPE}.jsonl`,
 ])('the error for %j contains no password and no escape sequence', async (line) => {
   const { exitCode, output } = await run({}, ...line.split(' '))

@@ -44,7 +44,7 @@ export const minimizeOptions = {
   shrink: {
     ...optionRanges.timeLimit,
     summary: 'time limit for minimizing a violation',
-    usually: '60s; in containers 5m, in the vm 15m',
+    usually: '60s; for programs and on virtual time 2m, in containers 5m',
     group: 'search',
   },
   keep: {

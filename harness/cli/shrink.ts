@@ -8,7 +8,7 @@ import { budgetOption, minimizeOptions, resolveStore } from './shared-options.ts
 
 export const shrinkCommand = defineCommand({
   positional: recordedRunArgument,
-  parameters: { cluster: 'where the run took place', image: 'as recorded' },
+  parameters: { backend: 'where the run took place', image: 'as recorded' },
   options: {
     ...minimizeOptions,
     budget: { ...budgetOption, usually: 'as for a hunt; it limits the search for the violation' },
@@ -17,13 +17,13 @@ export const shrinkCommand = defineCommand({
   examples: [
     ['shrink latest --keep findings', 'the last run, saved as a regression test'],
     [
-      'shrink latest --cluster vm',
+      'shrink latest --backend lockstep',
       'a violation in containers becomes a small finding that replays exactly',
     ],
   ],
   interrupted: 'interrupted: keeping the smallest run so far',
   async run(args, signal) {
-    const recorded = await openRecordedRun('shrink', args, { cluster: args.parameters.cluster })
+    const recorded = await openRecordedRun('shrink', args, { backend: args.parameters.backend })
     const request = { budgetMs: args.budget, shrinkMs: args.shrink, keep: args.keep }
     const shrunk = await executeShrink(
       recorded,

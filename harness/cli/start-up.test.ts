@@ -58,7 +58,7 @@ test('a simulation with your own workload loads no drivers, and no module a seco
   const source = `import { loadWorkload } from 'schism/workloads'
     export default await loadWorkload('register')`
   writeFileSync(join(folder, 'mine.ts'), source)
-  const run = ['raft', '--cluster', 'sim', '--seed', '1', '--time-limit', '1']
+  const run = ['raft', '--backend', 'sim', '--seed', '1', '--time-limit', '1']
   const { packages, own } = listLoaded('test', ...run, '--workload', './mine.ts')
   const large = ['dockerode', 'execa', 'fast-check', 'ioredis', 'undici', 'yaml', 'yargs']
   expect(packages.filter((name) => large.includes(name))).toEqual([])

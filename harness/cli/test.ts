@@ -39,7 +39,7 @@ export const testCommand = defineCommand({
       'test etcd --option reads=serializable --faults partition --promise linearizable',
       'stale reads break a promise that etcd does not make',
     ],
-    ['test raft --cluster sim --bug RA3 --faults partition --runs 20', 'how often a bug shows'],
+    ['test raft --backend sim --bug RA3 --faults partition --runs 20', 'how often a bug shows'],
     [
       'test --compose docker-compose.yml --service redis --client redis --faults kill',
       'your own services, without code ("schism init compose" writes an example)',

@@ -1,17 +1,16 @@
 /** `schism worker`: executes the runs that other commands put into a queue, until Ctrl-C. */
 
+import { type BackendName, backendNames } from '../../results/backends.ts'
 import { type Conclusion, concludeWith, VALID } from '../../results/outcome.ts'
 import { pluralize } from '../../results/report/text.ts'
-import { type ClusterName, clusterNames } from '../../results/run-parameters.ts'
+import { backends } from '../backends/index.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { optionRanges } from '../commands/ranges.ts'
-import { removeLeftovers } from '../executor/local.ts'
 import { identifyBuild } from '../executor/queue/inputs.ts'
-import { inspectMachine } from '../executor/queue/open-queue.ts'
+import { inspectHost } from '../executor/queue/open-queue.ts'
 import { awaitRedis, checkAddress, hidePassword } from '../executor/queue/redis.ts'
 import { readSigner, SECRET_VARIABLE } from '../executor/queue/signer.ts'
 import { QueueWorker } from '../executor/queue/worker.ts'
-import { backends } from '../run/backends.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
 import { createProgress } from './execution.ts'
 import { budgetOption, jobsOption } from './shared-options.ts'
@@ -27,9 +26,9 @@ const options = {
     summary:
       'also run your programs, files and images; anyone with the secret can then run any command here',
   },
-  cluster: {
+  backend: {
     type: 'text',
-    summary: 'kinds of runs to take, separated by commas: sim, docker, vm, programs',
+    summary: 'backends whose runs to take, separated by commas: sim, docker, lockstep, programs',
     usually: 'all that work here',
     repeats: 'option',
   },
@@ -51,7 +50,7 @@ export const workerCommand = defineCommand({
       'worker --queue redis://queue.internal:6379 --allow-code',
       'on each machine, in a checkout of your project',
     ],
-    ['worker --queue redis://queue.internal --cluster sim --jobs 4', 'four simulations at a time'],
+    ['worker --queue redis://queue.internal --backend sim --jobs 4', 'four simulations at a time'],
   ],
   interrupted: 'stopping: unfinished runs go back to the queue',
   run: work,
@@ -65,7 +64,7 @@ async function work(
   if (!address) throw new UsageError('expected --queue redis://HOST:PORT')
   checkAddress(address)
   const allowsCode = args['allow-code'] ?? false
-  const clusters = parseClusters(splitLists(args.cluster), allowsCode)
+  const wanted = parseBackends(splitLists(args.backend), allowsCode)
   const signer = readSigner()
   // Remove the queue's secret from the environment, because tested programs and compose files inherit it.
   delete process.env[SECRET_VARIABLE]
@@ -74,16 +73,17 @@ async function work(
   const signal = budgetMs ? AbortSignal.any([interrupt, AbortSignal.timeout(budgetMs)]) : interrupt
   const progress = createProgress(args)
   const printLine = (line: string): void => progress.printLine(line)
-  const { machine, missing } = await inspectMachine(clusters, args.jobs)
+  const { host, missing } = await inspectHost(wanted, args.jobs)
   for (const line of missing) printLine(line)
   // Clean up first: an earlier worker on this machine may have been killed in the middle of its runs.
-  await removeLeftovers('docker' in machine.capacity ? 'docker' : 'sim').catch((error: unknown) =>
-    printLine(`warning: ${messageOf(error)}`),
-  )
+  for (const name of wanted.filter((one) => one in host.capacity))
+    await backends[name]
+      .clean({ all: false })
+      .catch((error: unknown) => printLine(`warning: ${messageOf(error)}`))
   const redis = await awaitRedis(address, signal, printLine)
   if (redis === undefined) return [concludeWith('infrastructure', 'no Redis has answered')]
   const worker = new QueueWorker({
-    ...machine,
+    ...host,
     address,
     redis,
     signer,
@@ -94,8 +94,8 @@ async function work(
     name: args.name,
     isOnce: args.once ?? false,
   })
-  const kinds = Object.entries(machine.capacity).map(
-    ([cluster, count]) => `${backends[cluster as ClusterName].label} (${count} at a time)`,
+  const kinds = Object.entries(host.capacity).map(
+    ([backend, count]) => `${backends[backend as BackendName].label} (${count} at a time)`,
   )
   printLine(
     `worker ${worker.name}, schism ${identifyBuild()}, waits at ${hidePassword(address)} for ${kinds.join(', ')}`,
@@ -106,16 +106,16 @@ async function work(
   return [VALID]
 }
 
-const kindsOfRuns = clusterNames.filter((name) => name !== 'hosts')
+const takeable = backendNames.filter((name) => !backends[name].isExternal)
 
-const parseClusters = (words: readonly string[], allowsCode: boolean): readonly ClusterName[] =>
-  (words.length === 0
-    ? kindsOfRuns.filter((name) => allowsCode || name !== 'programs')
-    : words
-  ).map((word) => {
-    if (word === 'programs' && !allowsCode)
-      throw new UsageError('--cluster programs: expected --allow-code, too')
-    const cluster = kindsOfRuns.find((name) => name === word)
-    if (cluster !== undefined) return cluster
-    throw new UsageError(`--cluster ${word}: expected ${kindsOfRuns.join(', ')}`)
+const parseBackends = (words: readonly string[], allowsCode: boolean): readonly BackendName[] => {
+  const isAllowed = (name: BackendName) => allowsCode || !backends[name].runsOnlyPrograms
+  if (words.length === 0) return takeable.filter(isAllowed)
+  return words.map((word) => {
+    const name = takeable.find((one) => one === word)
+    if (name === undefined)
+      throw new UsageError(`--backend ${word}: expected ${takeable.join(', ')}`)
+    if (!isAllowed(name)) throw new UsageError(`--backend ${word}: expected --allow-code, too`)
+    return name
   })
+}

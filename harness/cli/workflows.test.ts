@@ -115,7 +115,7 @@ describe('the GitHub action', () => {
     writeFileSync(join(folder, config), JSON.stringify({ runs: [run1] }))
     const good = await run({
       config,
-      cluster: 'sim',
+      backend: 'sim',
       shard: '1/2',
       seed: '5',
       budget: '5m',

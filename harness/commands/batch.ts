@@ -89,7 +89,7 @@ const execute = async (
   { executor, queue }: Executors,
   { progress, printLine, signal }: CommandContext,
 ) => {
-  const isAlone = queue === undefined && (count === 1 || executor.concurrency(run.cluster) === 1)
+  const isAlone = queue === undefined && (count === 1 || executor.concurrency(run.backend) === 1)
   const live: Pick<Executor, 'run' | 'backlog'> | undefined = progress && {
     backlog: () => 1,
     run: (job, signal) => {

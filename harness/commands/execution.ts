@@ -2,9 +2,11 @@
  * The commands in this folder take parsed values, print nothing and return data. The command line and `schism/run` call
  * them. This file opens their executor: on this machine, or on the workers of a queue.
  */
+
+import type { BackendName } from '../../results/backends.ts'
 import type { SystemSpec } from '../../results/run.ts'
-import type { ClusterName } from '../../results/run-parameters.ts'
 import { openStore } from '../../results/store.ts'
+import { backends, findObstacle } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import type { Executor } from '../executor/executor.ts'
 import { type LocalExecutorOptions, withLocalExecutor } from '../executor/local.ts'
@@ -33,7 +35,7 @@ export interface ExecutionRequest {
   /** The name of the command. Workers show it in their messages. */
   readonly title: string
   /** Sample runs, used to find which backends and files are needed. They load only code that the user has chosen. */
-  readonly runs: readonly (SystemSpec & { readonly cluster: ClusterName })[]
+  readonly runs: readonly (SystemSpec & { readonly backend: BackendName })[]
 }
 
 export interface Executors {
@@ -46,8 +48,7 @@ export interface Executors {
 
 /** Whether runs can use containers. With a remote queue, the workers provide the container engine. */
 export const hasContainerEngine = async (queueAddress: string | undefined): Promise<boolean> =>
-  Boolean(queueAddress) ||
-  (await (await import('../backends/docker/require-engine.ts')).whyNoCluster()) === undefined
+  Boolean(queueAddress) || (await findObstacle(backends.docker, { hasServers: true })) === undefined
 
 /** Passes the executor to `use`, and closes it afterwards. @throws StoreError before any run if the store is unusable */
 export const withExecutors = <T>(
@@ -56,12 +57,9 @@ export const withExecutors = <T>(
   use: (execution: Executors) => Promise<T>,
 ): Promise<T> => {
   const { queueAddress: address, store, limits, jobs, observer, printLine, warn } = context
-  const clusters = [...new Set(runs.map(({ cluster }) => cluster))]
-  if (
-    clusters.includes('hosts') &&
-    (address !== undefined || (jobs ?? 1) > 1) &&
-    clusters.length === 1
-  )
+  const names = [...new Set(runs.map(({ backend }) => backend))]
+  const isExternal = names.length === 1 && backends[names[0]!].isExternal
+  if (isExternal && (address !== undefined || (jobs ?? 1) > 1))
     throw new UsageError(
       `--${address === undefined ? 'jobs' : 'queue'}: cannot be combined with --hosts, because runs would disturb each other`,
     )
@@ -72,7 +70,7 @@ export const withExecutors = <T>(
     if (address === undefined) return use({ executor: local, local })
     // Import the queue lazily, because BullMQ is slow to load.
     const { withQueue } = await import('../executor/queue/open-queue.ts')
-    return withQueue({ ...options, address, title, clusters, runs, warn }, (queue) =>
+    return withQueue({ ...options, address, title, backends: names, runs, warn }, (queue) =>
       use({ executor: queue, local, queue }),
     )
   })

@@ -2,21 +2,23 @@
 
 import { resolve } from 'node:path'
 import { defined } from '../../results/defined.ts'
+import { chooseBackend } from '../backends/choose.ts'
+import { backends } from '../backends/index.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { EnvironmentError } from '../base/errors.ts'
-import { backends } from '../run/backends.ts'
 import { resolveFileNames } from '../run/own-files.ts'
 import { resolveWorkloadName } from '../run/plan.ts'
-import { findScheduleSource } from '../run/request.ts'
+import { findScheduleSource, listDemands } from '../run/request.ts'
 import { hideOptions } from '../run/secret-options.ts'
+import { findAbilities } from '../search/hunt/abilities.ts'
 import { type ChooserState, createGuidedChooser } from '../search/hunt/choosers.ts'
 import { drawRun, generateSmallerRuns, type Hunt } from '../search/hunt/draw.ts'
 import type { RunChooser, SearchOptions } from '../search/hunt/search.ts'
 import type { SearchEffort } from '../search/minimize/finding.ts'
 import { type MinimizedFinding, minimize } from '../search/minimize/minimize.ts'
 import type { Violation } from '../search/minimize/violation.ts'
-import { chooseCluster, listRemarks, type ResolvedSystem } from '../targets/resolve.ts'
+import type { ResolvedSystem } from '../targets/resolve.ts'
 import { type CommandContext, type Executors, withExecutors } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
 
@@ -52,9 +54,8 @@ export const withHunt = async <T>(
   const { store, printLine, signal } = context
   const found = await loadGivenSystem(request)
   const { catalog } = found
-  const open = await specifyHunt(request, found)
-  const { cluster } = open
-  const backend = backends[cluster]
+  const open = await specifyHunt(request, found, printLine)
+  const backend = backends[open.backend]
   const allMs = request.budgetMs ?? (maxRuns === undefined ? backend.hunt.budgetMs : Infinity)
   const session = { title: `schism ${command} ${open.system}`, runs: [open] }
   return withExecutors(context, session, async (execution) => {
@@ -64,11 +65,11 @@ export const withHunt = async <T>(
     const hunt = { ...open, ...defined({ abilities }) }
     // Generate one run and discard it, so that invalid settings throw before any run starts.
     drawRun(hunt, 1, catalog)
-    for (const remark of await listRemarks(found, request.parameters.cluster)) printLine(remark)
+    for (const remark of found.remarks) printLine(remark)
     return use({
       ...execution,
       hunt,
-      cluster,
+      backend: backend.name,
       catalog,
       store,
       printLine,
@@ -93,23 +94,27 @@ export const withHunt = async <T>(
   })
 }
 
-const specifyHunt = async (request: HuntRequest, found: ResolvedSystem): Promise<Hunt> => {
-  const { seed: _, cluster: asked, workload, ...parameters } = request.parameters
+const specifyHunt = async (
+  request: HuntRequest,
+  found: ResolvedSystem,
+  remark: CommandContext['printLine'],
+): Promise<Hunt> => {
+  const { seed: _, backend: asked, workload, ...parameters } = request.parameters
   const { planFile, options } = request
   findScheduleSource(planFile, parameters)
-  const cluster = await chooseCluster(found, asked, () => true)
-  found.cluster?.requireFaults?.(parameters.faults ?? [], cluster)
+  const preferences = { asked, prefersSimulation: () => true, remark }
+  const backend = await chooseBackend(listDemands(found, parameters), preferences)
   const name = workload && resolveWorkloadName(workload, found.catalog)
   return {
     ...found.spec,
-    timeLimitS: backends[cluster].hunt.timeLimitS,
+    timeLimitS: backends[backend].hunt.timeLimitS,
     ...resolveFileNames(parameters, found.catalog),
     ...defined({
       planFile,
       workload: name,
       workloadFile: found.catalog.workloads.get(name ?? '')?.file,
     }),
-    cluster,
+    backend,
     options: hideOptions({ ...found.spec, workload: name, options }, found.catalog).options,
   }
 }
@@ -124,12 +129,13 @@ const findHuntAbilities = async (
   { queue }: Executors,
   { printLine, signal }: CommandContext,
 ): Promise<readonly string[] | undefined> => {
-  const { cluster } = hunt
-  if (cluster === 'sim') return undefined
-  const ofWorkers = cluster === 'docker' ? await queue?.awaitAbilities(signal) : undefined
+  const backend = backends[hunt.backend]
+  if (backend.isInMemory) return undefined
+  const ofWorkers = backend.hasContainers
+    ? await queue?.awaitAbilities(backend.name, signal)
+    : undefined
   signal.throwIfAborted()
   if (ofWorkers?.length === 0)
     throw new EnvironmentError('no worker that can run containers has joined within the budget')
-  const { findAbilities } = await import('../search/hunt/abilities.ts')
-  return findAbilities(found, hunt, { progress: printLine, signal }, ofWorkers)
+  return findAbilities(found, backend, hunt.faults, { progress: printLine, signal }, ofWorkers)
 }

@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { defined } from '../../results/defined.ts'
 import { outcomeOfReason, type Reason } from '../../results/outcome.ts'
 import { files } from '../../results/store.ts'
+import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import type { Job, RunResult } from '../executor/executor.ts'
 import { withSeeds } from '../executor/reproduction.ts'
-import { backends } from '../run/backends.ts'
 import { describeDivergence } from '../search/minimize/divergence.ts'
 import { compareTraces } from '../search/minimize/traces.ts'
 import type { RecordedRun } from '../search/replay/recorded.ts'
@@ -31,9 +31,9 @@ export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch
   if (seeds && runs !== undefined) throw new UsageError('--runs: cannot be combined with --seeds')
   const run = { ...recorded.run, ...defined({ expect }) }
   const count = seeds?.count ?? runs ?? 1
-  const isExact = backends[run.cluster].isDeterministic && seeds === undefined
-  const isTraced = isExact && count > 1 && run.cluster === 'lockstep'
-  const job: Job = { spec: run, keep: 'always', ...(isTraced && { isTraced }) }
+  const isExact = backends[run.backend].isDeterministic && seeds === undefined
+  const isTraced = isExact && count > 1 && backends[run.backend].isInspectable
+  const job: Job = { spec: run, isPlanned: true, keep: 'always', ...(isTraced && { isTraced }) }
   return {
     command: 'replay',
     run,
@@ -60,7 +60,7 @@ const compareHistories = (recorded: RecordedRun, results: readonly RunResult[]):
   const { folder, isChanged, anomaly } = recorded
   const hasHistory = folder !== undefined && !isChanged && existsSync(join(folder, files.history))
   const findDifferences = (from: string | undefined) =>
-    ended.flatMap((one) => describeDivergence(recorded.run, from!, one) ?? [])
+    ended.flatMap((one) => describeDivergence(from!, one) ?? [])
   const differences = findDifferences(hasHistory ? folder : ended[0]?.folder)
   const identical = ended.length - differences.length
   const total = `${identical} of ${ended.length} replays gave the ${hasHistory ? 'recorded' : 'same'} history, byte for byte`

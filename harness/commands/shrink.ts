@@ -14,12 +14,12 @@ import { readRun } from '../../results/read-run.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { executedSchedule } from '../../results/schedule.ts'
 import { EXECUTED_FILE, files } from '../../results/store.ts'
+import { backends } from '../backends/index.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { UsageError } from '../base/errors.ts'
 import { describeResult, type RunResult } from '../executor/executor.ts'
 import { judgeRun } from '../judge/judge.ts'
 import type { CheckLimits } from '../judge/limits.ts'
-import { backends } from '../run/backends.ts'
 import {
   ExecutorCandidateRunner,
   type MinimizedFinding,
@@ -27,7 +27,6 @@ import {
 } from '../search/minimize/minimize.ts'
 import { withNextSeeds } from '../search/minimize/minimizer.ts'
 import { findViolation, type Violation } from '../search/minimize/violation.ts'
-import { generateNearbyRuns } from '../search/replay/nearby-runs.ts'
 import type { RecordedRun } from '../search/replay/recorded.ts'
 import { type CommandContext, withExecutors } from './execution.ts'
 import { describeMinimizedRun } from './minimized.ts'
@@ -56,7 +55,7 @@ export const executeShrink = async (
     throw new UsageError(
       `${recorded.folder}: this run has no violation; expected one that has, or a finding`,
     )
-  const { hunt, isInMemory } = backends[run.cluster]
+  const { hunt, isInMemory } = backends[run.backend]
   const session = { title: `schism shrink ${run.system}`, runs: [run] }
   return withExecutors(context, session, async (execution) => {
     const executor = isInMemory ? execution.local : execution.executor
@@ -86,11 +85,11 @@ export const describeShrinkResult = ({ conclusion, minimized }: ShrinkResult): s
 
 /** Reads the violation from the stored files. A simulation is rerun instead, which is faster and shows that it still fails. */
 const readViolation = async (
-  { folder, cluster, run: trusted }: RecordedRun,
+  { folder, backend, run: trusted }: RecordedRun,
   anomaly: string,
   limits: CheckLimits,
 ): Promise<Violation | undefined> => {
-  if (folder === undefined || backends[cluster].isInMemory) return undefined
+  if (folder === undefined || backends[backend].isInMemory) return undefined
   if (![files.run, files.history, EXECUTED_FILE].every((name) => existsSync(join(folder, name))))
     return undefined
   const judged = await judgeRun({ path: folder, withActivity: true }, limits, 'report')
@@ -110,26 +109,18 @@ type SearchOptions = ConstructorParameters<typeof ExecutorCandidateRunner>[1] & 
   readonly end: number
 }
 
-/**
- * Repeats the run until it shows the anomaly. A VM behaves so differently from containers that it gets variants of the
- * stored run instead.
- */
+/** Repeats the run until it shows the anomaly. */
 const searchViolation = async (
   { run }: RecordedRun,
   stored: Violation | undefined,
   options: SearchOptions,
 ) => {
-  const { anomaly, end, printLine } = options
+  const { anomaly, end } = options
   const candidates = new ExecutorCandidateRunner(anomaly, options)
-  const attempts = backends[run.cluster].isInMemory ? ATTEMPTS.inMemory : ATTEMPTS.otherwise
-  const isMoved = stored !== undefined && run.cluster === 'vm'
-  if (isMoved)
-    printLine(
-      `searching the machine for another ${anomaly}; in containers: ${stored.anomaly.summary}`,
-    )
+  const attempts = backends[run.backend].isInMemory ? ATTEMPTS.inMemory : ATTEMPTS.otherwise
   let first: Violation | undefined
   await candidates.execute(
-    isMoved ? generateNearbyRuns({ ...stored, run }) : withNextSeeds(run, attempts),
+    withNextSeeds(run, attempts),
     () => first !== undefined || monotonicMs() >= end,
     (_, shown) => {
       if (shown && shown.run.seed < (first?.run.seed ?? Infinity)) first = shown

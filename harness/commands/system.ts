@@ -1,10 +1,12 @@
 /** The system and settings that `test` and `hunt` are asked to run. */
+
 import type { RunSpec } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import type { UserSystem } from '../../results/user-system.ts'
+import { findSystemArgument } from '../backends/needs.ts'
 import { UsageError } from '../base/errors.ts'
 import { listFilesToLoad } from '../run/own-files.ts'
-import { findSystemArgument, loadSystem, type ResolvedSystem } from '../targets/resolve.ts'
+import { loadSystem, type ResolvedSystem } from '../targets/resolve.ts'
 
 export interface SystemRequest {
   /** The system to test. A string is either a name in the catalog or the path of a file. */
@@ -32,7 +34,7 @@ export const loadGivenSystem = async (request: SystemRequest): Promise<ResolvedS
       `--image ${image}: cannot be combined with --compose, because the compose file sets the images`,
     )
   const hasVersion = ![undefined, found.system.version].includes(systemVersion)
-  if (found.cluster !== undefined && (image !== undefined || hasVersion))
+  if (found.source === undefined && (image !== undefined || hasVersion))
     throw new UsageError(
       `--${hasVersion ? 'version' : 'image'}: cannot be combined with ${findSystemArgument(found)}`,
     )

@@ -1,13 +1,15 @@
 /** Plans the runs of a test. */
 
-import { type ClusterName, MAX_SEED } from '../../results/run-parameters.ts'
+import type { BackendName } from '../../results/backends.ts'
+import { MAX_SEED } from '../../results/run-parameters.ts'
 import { testsProgram } from '../../results/user-system.ts'
+import { chooseBackend, requireAccepted, toDemand } from '../backends/choose.ts'
+import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import type { Job, RunResult } from '../executor/executor.ts'
 import { planRun } from '../run/plan.ts'
-import { makeRequest, readFinding } from '../run/request.ts'
+import { listDemands, makeRequest } from '../run/request.ts'
 import type { ViolationPolicy } from '../run/run.ts'
-import { chooseCluster, listRemarks } from '../targets/resolve.ts'
 import type { Batch, BatchReview } from './batch.ts'
 import { type CommandContext, hasContainerEngine } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
@@ -25,35 +27,40 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
   const { parameters, options, planFile, runs: count = 1, budgetMs } = asked
   const { queueAddress, printLine, warn } = context
   const system = await loadGivenSystem(asked)
-  const isOfMachine = planFile !== undefined && readFinding(planFile)?.machine !== undefined
-  const wanted = parameters.cluster ?? (isOfMachine ? 'vm' : undefined)
-  const cluster = await chooseCluster(
-    system,
-    wanted,
-    async () => !(await hasContainerEngine(queueAddress)),
-  )
-  const onViolation = chooseOnViolation(asked, cluster, context)
-  const request = makeRequest({ system, cluster, parameters, options, planFile, warn })
+  const backend = await chooseBackend(listDemands(system, parameters), {
+    asked: parameters.backend,
+    prefersSimulation: async () => !(await hasContainerEngine(queueAddress)),
+    remark: printLine,
+  })
+  const onViolation = chooseOnViolation(asked, backend, context)
+  const request = makeRequest({ system, backend, parameters, options, planFile, warn })
   const planNth = (nth: number) =>
     planRun({ ...request, seed: (request.seed + nth) % (MAX_SEED + 1) }, system.catalog)
   const run = planNth(0)
+  requireAccepted(toDemand(run, system), backend)
   for (const fault of testsProgram(run) ? (parameters.faults ?? []) : [])
     if (run.nodes === 1 && !run.faults.includes(fault))
       warn(`${fault} is left out: a single node has no links to other nodes`)
   const jobs = function* (): Generator<Job> {
     for (let nth = 0; nth < count; nth++) {
-      const spec = planNth(nth)
-      yield { spec, keep: 'always', command: spec.command, ...(onViolation && { onViolation }) }
+      const spec = nth === 0 ? run : planNth(nth)
+      yield {
+        spec,
+        isPlanned: true,
+        keep: 'always',
+        command: spec.command,
+        ...(onViolation && { onViolation }),
+      }
     }
   }
-  for (const remark of await listRemarks(system, wanted)) printLine(remark)
+  for (const remark of system.remarks) printLine(remark)
   return { command: 'test', run, jobs: jobs(), count, budgetMs, review: describeKept }
 }
 
 /** Decides what a run does when it finds a violation. @throws UsageError if the backend does not support the request */
 const chooseOnViolation = (
   request: TestRequest,
-  cluster: ClusterName,
+  backend: BackendName,
   { queueAddress }: CommandContext,
 ): ViolationPolicy | undefined => {
   const { stopOnViolation: stops = false, keepCluster: keepsCluster = false, runs = 1 } = request
@@ -62,13 +69,9 @@ const chooseOnViolation = (
     throw new UsageError(
       `--${stops ? 'stop-on-violation' : 'keep-cluster'}: cannot be combined with --queue`,
     )
-  if (stops && cluster === 'vm')
+  if (keepsCluster && !backends[backend].hasContainers)
     throw new UsageError(
-      '--stop-on-violation: does not work with --cluster vm, whose runs must repeat exactly; use "schism replay --stop-at" afterwards',
-    )
-  if (keepsCluster && cluster !== 'docker')
-    throw new UsageError(
-      `--keep-cluster: only works with containers, and this cluster is ${cluster}`,
+      `--keep-cluster: only works with containers, and the backend is ${backend}`,
     )
   if (keepsCluster && runs > 1)
     throw new UsageError(

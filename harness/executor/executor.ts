@@ -1,22 +1,20 @@
 /**
  * All runs go through an executor. It takes a specification and returns a result, on this host (`local.ts`) or on the
- * workers of a queue (`../queue/executor.ts`). Tests, hunts, campaigns, CI, the minimizer and bisection differ only in which
+ * workers of a queue (`queue/coordinator.ts`). Tests, hunts, campaigns, CI, the minimizer and bisection differ only in which
  * specifications they send, and in what they conclude from the results.
  */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import type { BackendName } from '../../results/backends.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { RunRecord, RunSpec, VerdictRecord } from '../../results/run.ts'
-import type { ClusterName } from '../../results/run-parameters.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import type { KeptNode } from '../backends/cluster.ts'
-import type { LockstepControls } from '../backends/lockstep/controls.ts'
-import type { RunControlRequests } from '../backends/vm/job.ts'
-import type { MachineOptions } from '../backends/vm/machine.ts'
+import type { RunControls } from '../backends/controls.ts'
+import { backends } from '../backends/index.ts'
 import type { Activity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import type { ReportText } from '../judge/report.ts'
-import { backends } from '../run/backends.ts'
 import type { RunProgress } from '../run/progress.ts'
 import type { ViolationPolicy } from '../run/run.ts'
 
@@ -29,10 +27,8 @@ export interface Commit {
 /** Callbacks that show the progress of one run while it executes. */
 export interface RunWatcher {
   readonly progress?: RunProgress
-  /** Pauses the virtual machine for inspection, or shows the progress of its snapshot. */
-  readonly machine?: MachineOptions
   /** Stops a run on virtual time for inspection. */
-  readonly lockstep?: Pick<LockstepControls, 'stop'>
+  readonly stop?: RunControls['stop']
 }
 
 /** Receives the start, events and end of every run of an executor. */
@@ -47,6 +43,11 @@ export interface RunObserver {
 export interface Job {
   readonly spec: RunSpec
   /**
+   * Whether `spec` is a record from `planRun`, with at most another seed. It then runs as it is. The runner plans any other
+   * specification, such as a variant from the minimizer, so that each run is planned once.
+   */
+  readonly isPlanned?: boolean
+  /**
    * Which files stay in the store. With `unless-valid`, a valid run keeps only its record, its verdict and the text of
    * its report. With `never`, a simulation stays in memory.
    */
@@ -59,8 +60,8 @@ export interface Job {
   readonly limits?: Partial<CheckLimits>
   /** Runs the user's files as they are at this commit. Jobs for two commits must not overlap. */
   readonly commit?: Commit
-  /** In the virtual machine and under the supervisor: switches to a different timing perturbation from this moment on. */
-  readonly branch?: NonNullable<RunControlRequests['branch']>
+  /** Under the supervisor: switches to a different timing perturbation from this moment on. */
+  readonly branch?: NonNullable<RunControls['branch']>
   /** Under the supervisor: lists the system calls in the run's folder. */
   readonly isTraced?: boolean
   /** What to do when a violation is found during the run. Only the local executor supports this. */
@@ -88,9 +89,9 @@ export interface RunResult {
 
 export interface Executor {
   /** How many runs on this backend take place at the same time. It changes when workers come and go. */
-  concurrency(cluster: ClusterName): number
+  concurrency(backend: BackendName): number
   /** How many jobs to keep submitted, so that no core waits for the next one. */
-  backlog(cluster: ClusterName): number
+  backlog(backend: BackendName): number
   /**
    * Executes a run. Never rejects: every failure is reported as a reason in the verdict.
    * @param signal ends the run early: its faults are healed, and its history so far is checked
@@ -108,7 +109,7 @@ export interface ExecutorOptions {
 /** Creates the job for one run of a hunt or campaign. A simulated run keeps no files, because its seed reproduces it. */
 export const makeSearchJob = (spec: RunSpec): Job => ({
   spec,
-  keep: backends[spec.cluster].isInMemory ? 'never' : 'unless-valid',
+  keep: backends[spec.backend].isInMemory ? 'never' : 'unless-valid',
   isSearch: true,
 })
 

@@ -1,10 +1,10 @@
 /** The executor for this host: a pool of child processes that are reused between jobs. */
 import { setMaxListeners } from 'node:events'
+import type { BackendName } from '../../results/backends.ts'
 import { INTERRUPTION } from '../../results/outcome.ts'
-import type { ClusterName } from '../../results/run-parameters.ts'
+import { backends, defaultConcurrency, estimateMs } from '../backends/index.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { succeeds } from '../base/promises.ts'
-import { backends, defaultConcurrency, estimateMs } from '../run/backends.ts'
 import { Checkout } from './checkout.ts'
 import {
   type Commit,
@@ -21,7 +21,7 @@ import { RunnerProcess } from './runner.ts'
 import { CoreSemaphore } from './slots.ts'
 
 export interface LocalExecutorOptions extends ExecutorOptions {
-  /** Shows slow steps, such as making a snapshot. */
+  /** Shows slow steps, such as building a commit. */
   readonly printLine?: (line: string) => void
   /** The number of concurrent runs; absent: the backend's default. */
   readonly jobs?: number | undefined
@@ -34,7 +34,7 @@ export interface LocalExecutorOptions extends ExecutorOptions {
 export class LocalExecutor implements Executor {
   private readonly runners = new Set<RunnerProcess>()
   private readonly idle: RunnerProcess[] = []
-  private readonly slots = new Map<ClusterName, CoreSemaphore>()
+  private readonly slots = new Map<BackendName, CoreSemaphore>()
   private readonly here = new JobRunner()
   private readonly checkout = new Checkout()
   /** The commit that is checked out, and the working directory of its runs. */
@@ -42,30 +42,30 @@ export class LocalExecutor implements Executor {
 
   constructor(private readonly options: LocalExecutorOptions) {}
 
-  concurrency(cluster: ClusterName): number {
+  concurrency(backend: BackendName): number {
     // Runs against the same hosts would disturb each other.
-    return cluster === 'hosts' ? 1 : (this.options.jobs ?? defaultConcurrency(cluster))
+    return backends[backend].isExternal ? 1 : (this.options.jobs ?? defaultConcurrency(backend))
   }
 
-  backlog(cluster: ClusterName): number {
-    return this.concurrency(cluster)
+  backlog(backend: BackendName): number {
+    return this.concurrency(backend)
   }
 
   /**
    * Executes a job in a child process. A job with a watcher executes in this process instead, because it needs the terminal.
    */
   run(job: Job, signal: AbortSignal, watcher?: RunWatcher): Promise<RunResult> {
-    const { cluster } = job.spec
+    const { backend } = job.spec
     const options = { store: this.options.store, limits: { ...this.options.limits, ...job.limits } }
-    if (!this.slots.has(cluster))
-      this.slots.set(cluster, new CoreSemaphore(this.concurrency(cluster)))
+    if (!this.slots.has(backend))
+      this.slots.set(backend, new CoreSemaphore(this.concurrency(backend)))
     // Lift the listener limit, because every running job listens to this signal.
     setMaxListeners(0, signal)
-    return this.slots.get(cluster)!.use(1, async () => {
+    return this.slots.get(backend)!.use(1, async () => {
       if (signal.aborted) return failedResult(job, INTERRUPTION)
       const { observer } = this.options
       // Runs on real hosts need the terminal too, because their fault commands may prompt for a password.
-      const needsTerminal = watcher !== undefined || cluster === 'hosts'
+      const needsTerminal = watcher !== undefined || backends[backend].isExternal
       if (needsTerminal && job.commit === undefined && observer === undefined)
         return this.here.run(job, { ...watcher, ...options, signal })
       observer?.onStart(job)
@@ -117,17 +117,9 @@ export class LocalExecutor implements Executor {
     const result = await runner.run(job, options, signal, deadlineMs)
     if (runner.isUsable) this.idle.push(runner)
     else this.runners.delete(runner)
-    if (runner.hasCrashed && !backends[job.spec.cluster].isInMemory)
-      await succeeds(removeLeftovers(job.spec.cluster))
+    if (runner.hasCrashed) await succeeds(backends[job.spec.backend].clean({ all: false }))
     return result
   }
-}
-
-/** Removes the containers and folders of processes that have died. */
-export const removeLeftovers = async (cluster: ClusterName): Promise<unknown> => {
-  if (cluster !== 'docker' && cluster !== 'vm')
-    return (await import('../base/temp-folder.ts')).cleanTempFolders(false)
-  return (await import('../backends/docker/docker.ts')).dockerCluster.clean({ all: false })
 }
 
 /** Creates a local executor, calls `use` with it, and then closes it. */

@@ -2,8 +2,8 @@
 import type { VerdictRecord } from '../../results/run.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
 import type { ViolationCount } from '../../results/sequential-test.ts'
+import { backends } from '../backends/index.ts'
 import { runConcurrently } from '../base/promises.ts'
-import { backends } from '../run/backends.ts'
 import type { Executor, Job, RunResult } from './executor.ts'
 
 /**
@@ -56,7 +56,7 @@ export const measureReproduction = async (options: ReproductionOptions): Promise
     onResult?.(result, job)
   }
   await runConcurrently(
-    () => (last === undefined ? 1 : executor.backlog(last.spec.cluster)),
+    () => (last === undefined ? 1 : executor.backlog(last.spec.backend)),
     () => {
       if (signal.aborted || isEnough?.(soFar)) return undefined
       const next = jobs.next()
@@ -76,4 +76,4 @@ export const withSeeds = function* (job: Job, count: number, offset = 0): Genera
 
 /** Repetitions of a job. On a deterministic backend they use other seeds, because the same seed gives the same run. */
 export const repeatJob = (job: Job, count: number): Iterable<Job> =>
-  backends[job.spec.cluster].isDeterministic ? withSeeds(job, count, 1) : Array(count).fill(job)
+  backends[job.spec.backend].isDeterministic ? withSeeds(job, count, 1) : Array(count).fill(job)

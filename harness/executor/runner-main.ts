@@ -64,12 +64,10 @@ process.on('message', (message: MessageToRunner) => {
   const { job, isObserved, ...options } = message
   current = { job, interrupt: new AbortController() }
   const { signal } = current.interrupt
-  const machine = { progress: progress.printLine }
   void inTurn(async () => {
     const result = await runner.run(job, {
       ...options,
       signal,
-      machine,
       onExecuted: () => void send({ isExecuted: true }),
       ...(isObserved && { progress }),
     })

@@ -2,9 +2,9 @@
 import type { ChildProcess } from 'node:child_process'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
 import { formatDuration } from '../../results/report/text.ts'
+import { backends } from '../backends/index.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { forkHelper, killTree } from '../base/platform.ts'
-import { backends } from '../run/backends.ts'
 import {
   type ExecutorOptions,
   failedResult,
@@ -70,7 +70,7 @@ export class RunnerProcess {
     deadlineMs: number,
   ): Promise<RunResult> {
     const begun = monotonicMs()
-    const isSimulated = backends[job.spec.cluster].isInMemory
+    const isSimulated = backends[job.spec.backend].isInMemory
     const fullGraceMs = GRACE_MS.real + options.limits.timeoutMs
     this.graceMs = isSimulated ? GRACE_MS.simulated : fullGraceMs
     if (isSimulated) this.onExecuted = () => this.extendGrace(fullGraceMs)

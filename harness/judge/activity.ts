@@ -1,4 +1,5 @@
 /** A summary of a history for hunts and the minimizer. It is small enough to pass between processes. */
+
 import type { History } from '../../checkers/core/history/history.ts'
 import {
   type Episode,
@@ -9,6 +10,7 @@ import {
   readUnnoticedEpisodes,
 } from '../../checkers/shared/fault-events.ts'
 import type { ExpectedAssertion } from '../../results/assertions.ts'
+import { backendTraits } from '../../results/backends.ts'
 import { readRunEvents } from '../../results/report/run-events.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
@@ -58,7 +60,9 @@ export const measureActivity = (
 ): Activity => {
   const installed = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
   // In containers, episodes that the system cannot have noticed are left out, such as a partition of idle links.
-  const unnoticed = run.cluster === 'docker' ? readUnnoticedEpisodes(history) : new Map()
+  const unnoticed = backendTraits[run.backend].hasContainers
+    ? readUnnoticedEpisodes(history)
+    : new Map()
   const noticed = installed.filter(({ episode }) => !unnoticed.has(episode))
   const { leaders, leaderChanges } = readRunEvents(history)
   return {

@@ -22,13 +22,13 @@ test('a truncated history is unknown, and does not replace the stored violation'
 })
 
 test('a check that runs out of time does not replace a verdict', async () => {
-  expect((await schism(...'test raft --cluster sim --time-limit 20'.split(' '))).exitCode).toBe(0)
+  expect((await schism(...'test raft --backend sim --time-limit 20'.split(' '))).exitCode).toBe(0)
   expect((await schism('check', 'latest', '--check-timeout', '1ms')).exitCode).toBe(2)
   expect(storedOutcome()).toBe('valid')
 })
 
 test('an infrastructure failure of the run stays when its history is checked again', async () => {
-  expect((await schism(...'test raft --cluster sim --time-limit 2'.split(' '))).exitCode).toBe(0)
+  expect((await schism(...'test raft --backend sim --time-limit 2'.split(' '))).exitCode).toBe(0)
   const verdict = JSON.parse(readFileSync(latest('verdict.json'), 'utf8'))
   const reasons = [{ code: 'fault-not-healed', message: 'a link stayed cut' }]
   writeFileSync(latest('verdict.json'), JSON.stringify({ ...verdict, outcome: 'error', reasons }))

@@ -44,7 +44,7 @@ write(
 )
 
 describe('a built-in system with plug-ins from files', () => {
-  const RUN = 'test raft --cluster sim --workload register --time-limit 1 --rate 20 --seed 1'
+  const RUN = 'test raft --backend sim --workload register --time-limit 1 --rate 20 --seed 1'
 
   test("uses the template and fault from the files, and their checkers for the workload's data type", async () => {
     const { exitCode, stdout } = await schism(`${RUN} --template ./nap.ts --plug-in ./rules.ts`)
@@ -80,7 +80,7 @@ describe('a built-in system with plug-ins from files', () => {
   })
 
   test('accepts the same files in schism.config.ts', async () => {
-    const entry = { system: 'raft', workload: 'set', cluster: 'sim', timeLimit: 3, rate: 10 }
+    const entry = { system: 'raft', workload: 'set', backend: 'sim', timeLimit: 3, rate: 10 }
     const own = { faults: './nap.ts', plugIns: './rules.ts', expect: 'violation:forbidden' }
     write('schism.config.ts', `export default ${JSON.stringify({ runs: [{ ...entry, ...own }] })}`)
     const { exitCode, stderr } = await schism('ci --jobs 1')

@@ -13,6 +13,7 @@ import { recoveryChecker } from '../../checkers/run/recovery.ts'
 import { relaxForScript } from '../../checkers/run/script.ts'
 import type { RequestedLoad } from '../../checkers/run/slow-host.ts'
 import { excuseForcedDataLoss } from '../../checkers/run/tolerance.ts'
+import { backendTraits } from '../../results/backends.ts'
 import { defined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { parseLatencyGoals } from '../../results/run-parameters.ts'
@@ -115,9 +116,8 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
  * that clients have seen is the stronger proof.
  */
 export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
-  const { schedule, lenientFaults, cluster } = run
-  const hasServers =
-    cluster === 'lockstep' ? !testsProgram(run) : cluster === 'docker' || cluster === 'vm'
+  const { schedule, lenientFaults, backend } = run
+  const hasServers = backendTraits[backend].runsImages === true && !testsProgram(run)
   const first = {
     'run-processes': excuseOutages('exits', excuseForcedDataLoss(crashChecker)),
     'run-answers': answersChecker,

@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
 import { readExpectedAssertions } from '../../results/assertions.ts'
+import { backendTraits } from '../../results/backends.ts'
 import { defined } from '../../results/defined.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import { consoleReport } from '../../results/report/console.ts'
@@ -91,7 +92,7 @@ export const renderPage = async (
   if (run === undefined) return htmlReport({ run, verdict, history })
   const logs = await readLogs(folder, run, verdict, history)
   const messages = readMessagePieces(join(folder, files.logs))
-  const exact = ['vm', 'lockstep'].includes(run.cluster) && (await readReplays(folder))
+  const exact = backendTraits[run.backend].isInspectable && (await readReplays(folder))
   return htmlReport({ run, verdict, history, logs, messages, ...exact })
 }
 

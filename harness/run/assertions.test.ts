@@ -38,7 +38,7 @@ const entry = {
 const catalog = { ...builtIn, systems: new Map([['ids', entry]]) } as unknown as typeof builtIn
 
 const simulate = (request: Partial<RunRequest>) => {
-  const usual = { system: 'ids', cluster: 'sim', seed: 1, timeLimitS: 2, rate: 30 } as const
+  const usual = { system: 'ids', backend: 'sim', seed: 1, timeLimitS: 2, rate: 30 } as const
   return simulateRun(planRun({ ...usual, options: {}, ...request }, catalog), catalog)
 }
 const schedule = { episodes: [{ at: 0.5, for: 0.2, fault: 'kill', plan: { targets: ['n2'] } }] }

@@ -11,7 +11,7 @@ test("the host's load stays out of a history on virtual time, even if the run ha
   const system = { ...mute, clients: { register: open } } as unknown as typeof mute
   const catalog = { ...builtIn, systems: new Map([['raft', system]]) }
   const request = { system: 'raft', workload: 'register', faults: [], options: {}, seed: 1 }
-  const run = planRun({ ...request, cluster: 'sim', timeLimitS: 1 }, catalog)
+  const run = planRun({ ...request, backend: 'sim', timeLimitS: 1 }, catalog)
   const events: unknown[] = []
   await new TestRun({
     run,

@@ -63,7 +63,7 @@ const judge = async ({ mistake = () => undefined, changes, ...asked }: Setup) =>
   const system = { ...raft, claims, clients: Object.fromEntries(clients), ...changes }
   const catalog = { ...builtIn, systems: new Map([['raft', system]]) }
   const request = { system: 'raft', faults: [], options: {}, seed: 1, nodes: 3, timeLimitS: 4 }
-  const run = planRun({ ...request, cluster: 'sim', rate: 50, ...asked }, catalog)
+  const run = planRun({ ...request, backend: 'sim', rate: 50, ...asked }, catalog)
   const { history, verdict } = await runInMemory(run, catalog)
   const problems = listErrorReasons(verdict)
   const { checkers } = planWorkload(run, requirePlugIn('workload', catalog.workloads, run.workload))

@@ -5,12 +5,14 @@
 
 import { randomBytes } from 'node:crypto'
 import { cpus, release } from 'node:os'
+import { backendTraits } from '../../results/backends.ts'
 import { defined } from '../../results/defined.ts'
 import { parameterValues } from '../../results/parameter-values.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import type { Schedule } from '../../results/schedule.ts'
 import { testsProgram } from '../../results/user-system.ts'
+import { listRequiredAbilities } from '../backends/needs.ts'
 import {
   formatVersions,
   parsePerNode,
@@ -31,7 +33,7 @@ import { findClaim, findDefaultWorkload, requireWorkload } from './choose-worklo
 import { formatTestCommand } from './repeat-command.ts'
 import type { RunRequest } from './request.ts'
 import { checkSchedule, formatFirstIssue } from './schedule/check.ts'
-import { generateSchedule, listRequiredAbilities } from './schedule/generate.ts'
+import { generateSchedule } from './schedule/generate.ts'
 import { readSchedule } from './schedule/read.ts'
 import { expandTemplate } from './schedule/template.ts'
 import { buildTopology } from './schedule/topology.ts'
@@ -59,7 +61,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     throw new UsageError(`--rate ${parsed.data.rate}: expected at least ${MIN_RATE}`)
   const system = requirePlugIn('system', catalog.systems, asked.system)
   const request = hideOptions({ ...asked, ...parsed.data }, catalog)
-  const { userSystem, plugIns, variables = {}, cluster = 'docker', machine } = request
+  const { userSystem, plugIns, variables = {}, backend = 'docker' } = request
   const workloadName = resolveWorkloadName(
     request.workload ?? findDefaultWorkload(request.system, system, catalog, request),
     catalog,
@@ -94,10 +96,9 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const checkers = chooseOwnCheckers({ ...request, ...files }, workload, catalog)
   return {
     version: 1,
-    id: makeRunId(request.system, workloadName, request.seed),
-    startedAt: wallTime().toISOString(),
+    ...stamp({ system: request.system, workload: workloadName, seed: request.seed }),
     command: formatTestCommand({
-      ...withoutObviousCluster(request, system),
+      ...withoutObviousBackend(request, system),
       workload: workload.file ?? workloadName,
       nodes,
     }),
@@ -107,8 +108,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     ...(Object.keys(variables).length > 0 && { variables }),
     ...parsed.data,
     assertions: request.assertions ?? 'on',
-    cluster,
-    ...(cluster === 'vm' && machine && { machine }),
+    backend,
     systemVersion: describeVersions(
       request,
       system,
@@ -122,7 +122,9 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     nodes,
     members: [...members, ...servingHelpers].map((member) => ({ ...member })),
     claim,
-    ...(cluster === 'sim' ? { progress: { withinMs: progressMs ?? SIMULATED_PROGRESS_MS } } : {}),
+    ...(backendTraits[backend].isInMemory
+      ? { progress: { withinMs: progressMs ?? SIMULATED_PROGRESS_MS } }
+      : {}),
     environment: host,
   }
 }
@@ -146,11 +148,12 @@ export const chooseSize = (
 const formatSizes = (sizes: readonly number[]): string =>
   sizes.length > 9 && sizes.at(-1) === sizes.length ? `1 to ${sizes.length}` : sizes.join(', ')
 
-/** Drops `cluster` from a request if the system would use that cluster anyway, so that the printed command omits `--cluster`. */
-const withoutObviousCluster = (request: RunRequest, { program }: System): RunRequest => {
-  const { cluster, ...rest } = request
-  const usual = testsProgram(request) ? 'lockstep' : 'docker'
-  return program === undefined && (cluster === usual || cluster === 'hosts') ? rest : request
+/** Omits `--backend` from the printed command if the system would use that backend anyway. */
+const withoutObviousBackend = (request: RunRequest, { program }: System): RunRequest => {
+  const { backend = 'docker', ...rest } = request
+  const { isExternal, hasContainers, isDeterministic } = backendTraits[backend]
+  const isUsual = isExternal || (testsProgram(request) ? isDeterministic : hasContainers)
+  return program === undefined && isUsual ? rest : request
 }
 
 /** The name of a workload that is given by its name or by its file. */
@@ -208,10 +211,16 @@ const makeSchedule = (
   })
 }
 
-/** Creates a readable run id that is unique on this machine and sorts by time. */
-const makeRunId = (system: string, workload: string, seed: number): string => {
-  const time = wallTime()
-    .toISOString()
-    .replaceAll(/[-:]|\..*/g, '')
-  return `${time}-${system}-${workload}-${seed}-${randomBytes(2).toString('hex')}`
+/** Gives a run its start time, and a readable id that is unique on this host and sorts by time. */
+export const stamp = ({
+  system,
+  workload,
+  seed,
+}: Pick<RunRecord, 'system' | 'workload' | 'seed'>) => {
+  const startedAt = wallTime().toISOString()
+  const time = startedAt.replaceAll(/[-:]|\..*/g, '')
+  return {
+    id: `${time}-${system}-${workload}-${seed}-${randomBytes(2).toString('hex')}`,
+    startedAt,
+  }
 }

@@ -5,15 +5,17 @@
 
 import { randomInt } from 'node:crypto'
 import { describeDefault } from '../../checkers/core/options.ts'
+import type { BackendName } from '../../results/backends.ts'
 import { defined } from '../../results/defined.ts'
 import { type FindingPlan, findingPlan, findingSpec } from '../../results/finding.ts'
 import type { FileRules } from '../../results/regular-file.ts'
-import type { RunSpec, SystemSpec } from '../../results/run.ts'
-import { type ClusterName, MAX_SEED, type RunParameters } from '../../results/run-parameters.ts'
+import type { RunSpec } from '../../results/run.ts'
+import { MAX_SEED, type RunParameters } from '../../results/run-parameters.ts'
+import type { Demand, Target } from '../backends/backend.ts'
+import { backends } from '../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import { version } from '../base/version.ts'
-import { backends } from './backends.ts'
 import { resolveFileNames } from './own-files.ts'
 import { formatFirstIssue } from './schedule/check.ts'
 import { readJson } from './schedule/read.ts'
@@ -29,12 +31,8 @@ export interface RunRequest extends Partial<RunSpec> {
 }
 
 export interface RequestInput {
-  readonly system: {
-    readonly spec: SystemSpec
-    readonly catalog: Catalog
-    readonly cluster?: { defaults?(given: Partial<RunParameters>): Partial<RunParameters> }
-  }
-  readonly cluster: ClusterName
+  readonly system: Target & { defaults?(given: Partial<RunParameters>): Partial<RunParameters> }
+  readonly backend: BackendName
   /** Parameters from the user. */
   readonly parameters: Partial<RunParameters>
   /** Seed if neither the user nor a finding sets one; absent: a random one. */
@@ -50,7 +48,7 @@ export interface RequestInput {
  * @throws UsageError if the plan is for another system, or if there is more than one schedule
  */
 export const makeRequest = (input: RequestInput): RunRequest => {
-  const { system, cluster, parameters, options, planFile, warn, seed } = input
+  const { system, backend, parameters, options, planFile, warn, seed } = input
   const { spec, catalog } = system
   const schedule = findScheduleSource(planFile, parameters)
   const finding = planFile === undefined ? undefined : readFinding(planFile)
@@ -71,17 +69,22 @@ export const makeRequest = (input: RequestInput): RunRequest => {
   }
   return {
     seed: seed ?? randomInt(MAX_SEED),
-    ...system.cluster?.defaults?.(parameters),
-    ...backends[cluster].defaults,
-    ...(system.cluster === undefined && backends[cluster].serverDefaults),
+    ...system.defaults?.(parameters),
+    ...backends[backend].defaults?.(system),
     ...(schedule !== undefined && { faults: [] }),
     ...replayed,
     ...resolveFileNames(parameters, catalog),
     ...spec,
-    cluster,
+    backend,
     options: { ...(finding && selectKnownOptions(finding, catalog)), ...options },
     ...defined({ planFile }),
   }
+}
+
+/** What the user's parameters demand of a backend, before the run is planned. */
+export const listDemands = (target: Target, parameters: Partial<RunParameters>): Demand => {
+  const { faults, nodes } = resolveFileNames(parameters, target.catalog)
+  return { target, ...defined({ faults, nodes }) }
 }
 
 /**

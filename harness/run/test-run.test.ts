@@ -14,7 +14,7 @@ const readers = async (workload: string) => {
   const run = planRun(
     {
       ...asked,
-      cluster: 'sim',
+      backend: 'sim',
       nodes: 5,
       concurrency: 2,
       timeLimitS: 2,
@@ -47,7 +47,7 @@ describe.each(['set', 'register'])('%s', (workload) => {
 
 test('times in the history count from the start of the clients, not of the cluster', async () => {
   const catalog = await loadCatalog()
-  const asked = { system: 'raft', cluster: 'sim', faults: [], options: {}, seed: 1 } as const
+  const asked = { system: 'raft', backend: 'sim', faults: [], options: {}, seed: 1 } as const
   const run = planRun({ ...asked, timeLimitS: 1 }, catalog)
   const simulation = simulatedEnvironment(run)
   const { clock, drive } = simulation

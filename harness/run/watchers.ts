@@ -1,11 +1,12 @@
 /** Watches the leaders, the clocks and the logs of a cluster during a run. */
+
 import type { RunRecord } from '../../results/run.ts'
+import { waitsFor } from '../backends/needs.ts'
 import { type Clock, milliseconds, sleep } from '../base/clock.ts'
-import { EnvironmentError } from '../base/errors.ts'
 import type { Recorder } from '../base/recorder.ts'
 import type { ClockReading } from '../plugin/capabilities/clocks.ts'
 import type { Cluster } from '../plugin/cluster.ts'
-import { type Triggers, waitsFor } from './schedule/triggers.ts'
+import type { Triggers } from './schedule/triggers.ts'
 
 /** Interval for asking the system for its leader; ms. */
 const LEADERS_MS = 250
@@ -28,23 +29,10 @@ export const followNodes = async (
   triggers: Triggers,
 ): Promise<() => void> => {
   const stops: (() => void)[] = []
-  if (waitsFor(schedule, 'send', 'receive')) {
-    if (messageEvents === undefined)
-      throw new EnvironmentError(
-        'triggers on messages need --cluster sim or --program; elsewhere, use a trigger on a log line or the fault crash-at-call',
-      )
-    const all = schedule.episodes.flatMap(({ when, until, aim }) => [when, until, aim])
-    if (!messageEvents.seesWrites && all.some((one) => one && 'unsynced' in one))
-      throw new EnvironmentError(
-        'triggers with "unsynced" need --cluster sim; for a program, use the fault crash-at-call',
-      )
-    stops.push(messageEvents.follow((event) => triggers.handleMessage(event)))
-  }
-  if (waitsFor(schedule, 'log')) {
-    if (logs === undefined)
-      throw new EnvironmentError('triggers on log lines do not work on this kind of cluster')
-    stops.push(await logs.follow((line) => triggers.handleLine(line)))
-  }
+  // A backend that lacks one of these capabilities has refused the schedule.
+  if (waitsFor(schedule, 'send', 'receive'))
+    stops.push(messageEvents!.follow((event) => triggers.handleMessage(event)))
+  if (waitsFor(schedule, 'log')) stops.push(await logs!.follow((line) => triggers.handleLine(line)))
   return () => {
     for (const stop of stops) stop()
   }

@@ -1,6 +1,6 @@
 /**
  * Connects a built-in client to the services of a compose file. A node is ready once its health check passes (if it has one)
- * and it answers the client (if it serves clients). This module reads no files, so it also works in the deterministic VM.
+ * and it answers the client (if it serves clients). This module reads no files, so it also works on virtual time.
  */
 
 import { listServingNodes } from '../backends/cluster.ts'

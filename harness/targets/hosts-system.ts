@@ -1,29 +1,24 @@
 /**
  * Turns running servers into a system: `schism test --hosts a:5432,b:5432 --client postgres`. schism only connects clients
- * to them. Each run uses its own namespace, because the servers hold other data, including that of earlier runs.
+ * to them.
  */
-import { createHash } from 'node:crypto'
-import { type ClusterRequest, type RunningCluster, realEnvironment } from '../backends/cluster.ts'
+import type { RunningHosts } from '../backends/backend.ts'
+import type { RunningCluster } from '../backends/cluster.ts'
 import { UNKNOWN_VERSION } from '../backends/shared/versions.ts'
 import type { Catalog } from '../base/catalog.ts'
-import { milliseconds, realClock, sleep } from '../base/clock.ts'
-import { BrokenClient, EnvironmentError, messageOf, NotReady, UsageError } from '../base/errors.ts'
+import { BrokenClient, messageOf, UsageError } from '../base/errors.ts'
 import type { ClientContext } from '../plugin/client.ts'
 import type { ClusterNode } from '../plugin/members.ts'
-import type { Protocol, Target } from '../plugin/protocol.ts'
+import type { Target } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
 import { type ClientChoice, chooseClient } from './client-choice.ts'
 import { createCommandFaults, type FaultCommands } from './command-faults.ts'
-import { type ContainerlessBackend, containerlessSystemFields } from './own-cluster.ts'
+import { containerlessSystemFields } from './containerless.ts'
 
 export interface HostsSystem extends ClientChoice, FaultCommands {
   /** The servers, each as `HOST`, `HOST:PORT` or `NAME=HOST:PORT`. */
   readonly hosts: readonly string[]
 }
-
-/** The timeout of the first readiness check, and the polling interval, in ms. */
-const FIRST_ANSWER_MS = 10_000
-const POLL_MS = 200
 
 /** Builds a system from running servers. Its catalog has only the faults that the user defined with commands. @throws UsageError */
 export const createHostsSystem = (given: HostsSystem, catalog: Catalog) => {
@@ -59,62 +54,18 @@ export const createHostsSystem = (given: HostsSystem, catalog: Catalog) => {
     },
   }
   const faults = createCommandFaults(given)
-  const cluster: ContainerlessBackend = {
-    names: ['hosts'],
-    abilities: [],
-    usualAbilities: [],
-    defaults: () => ({ faults: [...faults.keys()] }),
-    createEnvironment: () =>
-      realEnvironment({ up: async (request) => connect(request, nodes, protocol, targetOf) }),
+  const hosts: RunningHosts = {
+    nodes,
+    removeData: async (cluster, node) =>
+      protocol.removeData?.(targetOf({ cluster, node, options: {} })),
   }
   return {
     name: given.name ?? 'your-cluster',
     system,
-    cluster,
+    hosts,
+    defaults: () => ({ faults: [...faults.keys()] }),
     catalog: { ...catalog, faults, templates: new Map() },
   }
-}
-
-const connect = (
-  { system, runId, progress }: ClusterRequest,
-  nodes: readonly ClusterNode[],
-  { removeData }: Protocol,
-  targetOf: (context: ClientContext) => Target,
-): RunningCluster => {
-  const clock = realClock()
-  const namespace = `schism_${createHash('sha256').update(runId).digest('hex').slice(0, 12)}`
-  progress(`the data of this run has the name ${namespace}`)
-  let wasReady = false
-  const cluster: RunningCluster = {
-    nodes,
-    facts: { cluster: 'already running', namespace },
-    uptimeMs: () => clock.now() / 1e6,
-    sleep: (ms, signal) => sleep(clock, milliseconds(ms), signal),
-    exec: () => Promise.reject(new EnvironmentError('schism runs no commands on your hosts')),
-    primaries: async () => (await system.primaries?.(cluster, new AbortController().signal)) ?? [],
-    awaitReady: async (deadlineMs, signal) => {
-      const deadline = cluster.uptimeMs() + (wasReady ? deadlineMs : FIRST_ANSWER_MS)
-      for (; !signal.aborted; await cluster.sleep(POLL_MS, signal))
-        try {
-          await system.ready(cluster, signal)
-          wasReady = true
-          return
-        } catch (error) {
-          const reason = messageOf(error)
-          if (error instanceof UsageError || error instanceof BrokenClient)
-            throw new EnvironmentError(`not ready: ${reason}`)
-          if (cluster.uptimeMs() > deadline) throw new NotReady(`not ready: ${reason}`, reason)
-        }
-    },
-    saveLogs: async () => {},
-    down: async () => {
-      for (const node of nodes)
-        await removeData?.(targetOf({ cluster, node, options: {} })).catch((error: unknown) => {
-          if (wasReady) progress(`${node.name}: cannot remove ${namespace}: ${messageOf(error)}`)
-        })
-    },
-  }
-  return cluster
 }
 
 /** Matches `[NAME=]HOST[:PORT]`. It excludes special characters, because names and hosts are inserted into shell commands. */

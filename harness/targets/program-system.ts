@@ -4,30 +4,18 @@ import { readFileSync } from 'node:fs'
 import { basename, extname, resolve } from 'node:path'
 import { splitCommand } from '../../results/command-line.ts'
 import { isClient } from '../../results/report/message-lines.ts'
-import { type ClusterName, MAX_NODES } from '../../results/run-parameters.ts'
-import { supervisedAbilities } from '../backends/lockstep/faults.ts'
-import { lockstepProgramEnvironment } from '../backends/lockstep/programs.ts'
-import { realTimeProgramEnvironment } from '../backends/programs/real-time.ts'
+import { MAX_NODES, type RunParameters } from '../../results/run-parameters.ts'
+import type { Target } from '../backends/backend.ts'
+import { backends } from '../backends/index.ts'
 import { readInterpreter } from '../backends/shared/maelstrom/interpreter.ts'
 import { programOptions } from '../backends/shared/maelstrom/options.ts'
-import { processAbilities } from '../backends/shared/maelstrom/processes.ts'
 import { serviceNames } from '../backends/shared/maelstrom/services.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
-import { catchMessages, EnvironmentError, UsageError } from '../base/errors.ts'
+import { catchMessages, UsageError } from '../base/errors.ts'
 import { readOwnOptions } from '../base/options.ts'
-import {
-  findOnPath,
-  findProgramFile,
-  findPython,
-  hasSignals,
-  isExecutable,
-  isFile,
-} from '../base/platform.ts'
-import { random } from '../base/random.ts'
+import { findOnPath, findProgramFile, findPython, isExecutable, isFile } from '../base/platform.ts'
 import type { System } from '../plugin/system.ts'
-import type { Topology } from '../plugin/topology.ts'
-import { buildTopology } from '../run/schedule/topology.ts'
-import { type ContainerlessBackend, containerlessSystemFields } from './own-cluster.ts'
+import { containerlessSystemFields } from './containerless.ts'
 
 export interface ProgramSystem {
   /** A file, or a command with its arguments. */
@@ -41,8 +29,6 @@ export interface ProgramSystem {
 }
 
 const DEFAULT_NODES = 5
-
-const ABILITIES = [...processAbilities, ...supervisedAbilities]
 
 /** How long a program may take to recover after the last fault. This is three times as long as Maelstrom waits. */
 const RECOVERY_MS = 30_000
@@ -74,66 +60,29 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
     clients: { program: workload.open },
     claims: () => ({ program: workload.claim }),
   }
-  const requireFaults = (faults: readonly string[], backend: ClusterName): void => {
-    refusePauses(faults, catalog, buildTopology(system, usualNodes))
-    if (backend !== 'lockstep') refuseSupervisedFaults(faults, catalog)
+  const defaults = ({ nodes = usualNodes }: Partial<RunParameters>) => ({
+    timeLimitS: 6,
+    rate: 50,
+    concurrency: 2 * nodes,
+    operationTimeoutMs: 5000,
+  })
+  const program: NonNullable<Target['program']> = ({ seed, members, options }) => {
+    const names = members.map(({ name }) => name)
+    const setUp = workload.setUp?.(names, readOwnOptions(workload, options)) ?? []
+    return { argv, seed, setUp, answerFields: workload.answerFields }
   }
-  const cluster: ContainerlessBackend = {
-    names: ['lockstep', 'programs'],
-    abilities: ABILITIES,
-    requireFaults,
-    // By default, skip process faults and duplicates: most programs keep nothing on disk, and Maelstrom never duplicates.
-    usualAbilities: processAbilities.filter((one) => one !== 'processes' && one !== 'duplicate'),
-    defaults: ({ nodes = usualNodes }) => ({
-      timeLimitS: 6,
-      rate: 50,
-      concurrency: 2 * nodes,
-      operationTimeoutMs: 5000,
-    }),
-    createEnvironment: ({ cluster, seed, members, options, faults, timeLimitS }, controls) => {
-      requireFaults(faults, cluster)
-      const setUp =
-        workload.setUp?.(
-          members.map(({ name }) => name),
-          readOwnOptions(workload, options),
-        ) ?? []
-      const program = { argv, seed, setUp, answerFields: workload.answerFields }
-      return cluster === 'lockstep'
-        ? lockstepProgramEnvironment(program, timeLimitS, controls)
-        : realTimeProgramEnvironment(program)
-    },
-  }
+  // Virtual time can inject every fault that real time can.
+  const abilities = backends.lockstep.listAbilities({ program })
   const faults = new Map(
-    [...catalog.faults].filter(([, { needs }]) => needs.every((one) => ABILITIES.includes(one))),
+    [...catalog.faults].filter(([, { needs }]) => needs.every((one) => abilities.includes(one))),
   )
   const file = basename(argv.findLast(isFile) ?? argv[0]!)
   return {
     name: given.name ?? file.replaceAll(/[^\w.-]/g, '-'),
     system,
-    cluster,
+    program,
+    defaults,
     catalog: { ...catalog, faults, workloads: new Map([[given.workload, workload]]) },
-  }
-}
-
-/** @throws EnvironmentError if one of the faults works only on virtual time */
-const refuseSupervisedFaults = (names: readonly string[], { faults }: Catalog): void => {
-  for (const name of names)
-    if (faults.get(name)?.needs.some((need) => supervisedAbilities.includes(need)))
-      throw new EnvironmentError(
-        `fault ${name} is not available for a program in real time; it needs --cluster lockstep`,
-      )
-}
-
-/** @throws EnvironmentError on Windows, if one of the faults would freeze a node */
-const refusePauses = (names: readonly string[], { faults }: Catalog, topology: Topology): void => {
-  if (hasSignals) return
-  for (const name of names) {
-    const fault = faults.get(name)
-    const needs = fault?.needsFor?.(fault.plan(topology, random(0), 0)) ?? fault?.needs
-    if (needs?.includes('freezer'))
-      throw new EnvironmentError(
-        `fault ${name} is not available: Windows cannot pause a program; leave this fault out, or run schism in WSL`,
-      )
   }
 }
 

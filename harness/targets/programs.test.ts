@@ -48,7 +48,7 @@ const writeNode = (mistake = ''): string => {
   return './alone.cjs'
 }
 
-const realTime = ' --cluster programs'
+const realTime = ' --backend programs'
 
 const run = async (program: string, words: string) => {
   const { exitCode, stdout, stderr } = await schism(

@@ -8,11 +8,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import type { UserSystem } from '../../results/user-system.ts'
+import { backends } from '../backends/index.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import type { ClientContext } from '../plugin/client.ts'
 import { planRun } from '../run/plan.ts'
 import type { ComposeSystem } from './compose-system.ts'
-import { chooseCluster, listClusters, resolveSystem } from './resolve.ts'
+import { resolveSystem } from './resolve.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-own-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -315,14 +316,7 @@ test('a plain name is looked up in the catalog', async () => {
 describe('a system whose clients install a driver', () => {
   test('may run on virtual time', async () => {
     for (const given of ['garage', { ...nodes, client: 'mongodb' }])
-      expect(listClusters(await resolved(given))).toContain('lockstep')
-  })
-
-  test('is refused by --cluster vm', async () => {
-    for (const given of ['mongodb', { ...nodes, client: 'mongodb' }])
-      await expect(chooseCluster(await resolved(given), 'vm', () => false)).rejects.toThrow(
-        /^--cluster \w+: cannot run \S+, because its clients install the driver mongodb from npm; use --cluster docker$/,
-      )
+      expect(backends.lockstep.refuse({ target: await resolved(given) })).toBeUndefined()
   })
 
   test('installs it before it connects to hosts', async () => {

@@ -1,18 +1,13 @@
 /**
  * Resolves the system under test: a name in the catalog, a TypeScript file, compose services, a program, or a list of hosts.
  */
+
 import { basename, extname, isAbsolute, join, resolve } from 'node:path'
-import type { RunRecord, SystemSpec } from '../../results/run.ts'
-import type { ClusterName } from '../../results/run-parameters.ts'
-import { formatSystem, mapPaths, type UserSystem } from '../../results/user-system.ts'
-import { type ClusterKind, type Environment, realEnvironment } from '../backends/cluster.ts'
-import type { LockstepControls } from '../backends/lockstep/controls.ts'
-import { whyNoLockstep } from '../backends/lockstep/environment.ts'
-import type { SystemSource } from '../backends/lockstep/servers/guest-bundle.ts'
-import { runsInLockstep } from '../backends/lockstep/servers/support.ts'
+import type { SystemSpec } from '../../results/run.ts'
+import type { RunParameters } from '../../results/run-parameters.ts'
+import { mapPaths, type UserSystem } from '../../results/user-system.ts'
+import type { Target } from '../backends/backend.ts'
 import { programContainerSpec } from '../backends/shared/node/spec.ts'
-import { simulatedEnvironment } from '../backends/sim/sim.ts'
-import type { MachineOptions } from '../backends/vm/machine.ts'
 import {
   type Catalog,
   findPlugInFile,
@@ -21,30 +16,19 @@ import {
   requirePlugIn,
 } from '../base/catalog.ts'
 import { kindOfDefinition } from '../base/define.ts'
-import { UsageError } from '../base/errors.ts'
-import { settleAll } from '../base/promises.ts'
 import { hideVariables, revealVariables } from '../base/secret-references.ts'
 import type { OwnFiles } from '../judge/input.ts'
 import { addDefinitions, withOwnPlugIns } from '../judge/own-plug-ins.ts'
 import { checkDefinition, findPackage, importFile, looksLikeFile } from '../judge/user-file.ts'
 import type { System } from '../plugin/system.ts'
-import type { RemoteEnvironment } from '../run/run.ts'
 import { createHostsSystem } from './hosts-system.ts'
 import { withNamedPlugIn } from './named-plug-in.ts'
-import type { ContainerlessBackend } from './own-cluster.ts'
 import { createProgramSystem } from './program-system.ts'
 import { hideSystemSecrets, revealSystemSecrets } from './secrets.ts'
 
-export interface ResolvedSystem {
-  /** Stored with each run, so that another process can load the same system. */
-  readonly spec: SystemSpec
-  readonly system: System
-  /** The backend of a `--program` or `--hosts` system. Absent if the system runs in containers or in the simulator. */
-  readonly cluster?: ContainerlessBackend
-  /** How the deterministic VM loads the system. Absent if `cluster` is set. */
-  readonly source?: SystemSource
-  /** The caller's catalog, with this system added. */
-  readonly catalog: Catalog
+export interface ResolvedSystem extends Target {
+  /** Defaults for the parameters of a run, given those that the user has set. */
+  readonly defaults?: (given: Partial<RunParameters>) => Partial<RunParameters>
   /** Messages that tell the user how the run differs from the compose file. They are shown before the run. */
   readonly remarks: readonly string[]
 }
@@ -92,9 +76,9 @@ const findSystem = async (
   const hidden = hideSystemSecrets(asked, catalog)
   const given = revealSystemSecrets(asked)
   if (typeof given !== 'string' && !('compose' in given)) {
-    const own =
+    const { name, system, ...own } =
       'program' in given ? createProgramSystem(given, catalog) : createHostsSystem(given, catalog)
-    return { ...addToCatalog(own, hidden, own.catalog), cluster: own.cluster, remarks: [] }
+    return { ...own, ...addToCatalog({ name, system }, hidden, own.catalog), remarks: [] }
   }
   if (typeof given !== 'string') {
     const { createComposeSystem } = await import('./compose-system.ts')
@@ -140,110 +124,4 @@ const addToCatalog = (
     system,
     catalog: { ...catalog, systems: new Map([...catalog.systems, [name, system]]) },
   }
-}
-
-/** The first command-line argument that selects the system, such as `--program`. */
-export const findSystemArgument = ({ spec }: ResolvedSystem): string =>
-  formatSystem(spec.userSystem ?? spec.system)[0]!
-
-/** The backends that accept this kind of system. */
-export const listClusters = ({ cluster, spec, system }: ResolvedSystem): readonly ClusterName[] => {
-  if (cluster !== undefined) return cluster.names
-  // The virtual machine runs the clients from a bundle, which lacks the drivers that a run installs.
-  const vm = system.drivers?.length ? [] : (['vm'] as const)
-  return ['docker', 'sim', ...vm, ...(runsInLockstep(spec) ? (['lockstep'] as const) : [])]
-}
-
-/** Says why a backend that `listClusters` omits cannot run the system. */
-const explainMissingCluster = (found: ResolvedSystem, asked: ClusterName): string => {
-  const { cluster, spec, system } = found
-  if (cluster !== undefined) return `cannot be combined with ${findSystemArgument(found)}`
-  const [driver] = system.drivers?.flatMap(({ packages }) => Object.keys(packages.versions)) ?? []
-  if (driver === undefined) return `cannot run ${spec.system}; use --cluster docker or vm`
-  return asked === 'lockstep'
-    ? `cannot run ${spec.system}; use --cluster docker`
-    : `cannot run ${spec.system}, because its clients install the driver ${driver} from npm; use --cluster docker`
-}
-
-/** Returns the system's remarks, and says why it runs in real time if the user has not asked for that. */
-export const listRemarks = async (
-  { cluster, remarks }: ResolvedSystem,
-  asked: ClusterName | undefined,
-): Promise<readonly string[]> => {
-  const isDefault = asked === undefined && cluster?.names[0] === 'lockstep'
-  const why = isDefault ? await whyNoLockstep() : undefined
-  return why === undefined ? remarks : [...remarks, `running in real time: virtual time ${why}`]
-}
-
-/**
- * Chooses the backend of a run.
- * @param asked the value of `--cluster`, if given
- * @param prefersSimulation called only if the system can be simulated
- * @throws UsageError if the system cannot run there
- */
-export const chooseCluster = async (
-  found: ResolvedSystem,
-  asked: ClusterName | undefined,
-  prefersSimulation: () => boolean | Promise<boolean>,
-): Promise<ClusterName> => {
-  const { spec, system, cluster, source } = found
-  const canSimulate = system.program !== undefined
-  if (asked === undefined && cluster !== undefined) return chooseFirstWorking(cluster.names)
-  if (asked === undefined) return canSimulate && (await prefersSimulation()) ? 'sim' : 'docker'
-  const refuse = (why: string) => new UsageError(`--cluster ${asked}: ${why}`)
-  if (!listClusters(found).includes(asked)) throw refuse(explainMissingCluster(found, asked))
-  if (asked === 'sim' && !canSimulate)
-    throw refuse(
-      `cannot simulate ${spec.system}, only the reference systems in "schism list" and those from defineSimulation`,
-    )
-  if ((asked === 'vm' || asked === 'lockstep') && source?.protocol === 'stdio')
-    throw refuse(
-      'cannot be combined with --client stdio, because the machine cannot reach the host',
-    )
-  return asked
-}
-
-const chooseFirstWorking = async ([first, second]: readonly ClusterName[]): Promise<ClusterName> =>
-  first === 'lockstep' && (await whyNoLockstep()) !== undefined ? second! : first!
-
-export interface EnvironmentOptions {
-  /** Provides the containers. By default, new ones are started for this run. */
-  readonly containers?: Pick<ClusterKind, 'up'> | undefined
-  readonly machine?: MachineOptions
-  readonly lockstep?: LockstepControls
-}
-
-/**
- * Creates the environment of a run. Loads only the code of the chosen backend.
- * @throws UsageError if the system cannot run there; EnvironmentError if Docker or QEMU is unavailable
- */
-export const createEnvironment = async (
-  found: ResolvedSystem,
-  run: RunRecord,
-  { containers, machine, lockstep = {} }: EnvironmentOptions = {},
-): Promise<Environment | RemoteEnvironment> => {
-  await chooseCluster(found, run.cluster, () => false)
-  if (found.cluster !== undefined) return found.cluster.createEnvironment(run, lockstep)
-  if (run.cluster === 'sim') return simulatedEnvironment(run)
-  const { requireEngine, requireAnsweringEngine } = await import(
-    '../backends/docker/require-engine.ts'
-  )
-  if (run.cluster === 'lockstep') {
-    const { lockstepServerEnvironment } = await import(
-      '../backends/lockstep/servers/environment.ts'
-    )
-    const work = [
-      lockstepServerEnvironment(found.source!, found.catalog, run, lockstep),
-      requireAnsweringEngine(),
-    ] as const
-    return (await settleAll(work))[0]
-  }
-  if (run.cluster === 'vm') {
-    const { machineEnvironment } = await import('../backends/vm/machine.ts')
-    const work = [machineEnvironment(found.source!, machine), requireAnsweringEngine()] as const
-    return (await settleAll(work))[0]
-  }
-  if (containers !== undefined) return realEnvironment(containers)
-  await requireEngine()
-  return realEnvironment((await import('../backends/docker/docker.ts')).dockerCluster)
 }

@@ -24,7 +24,7 @@ export const computeRunDigests = async (
   const digests: Record<number, string> = {}
   for (let seed = from; seed <= to; seed += step) {
     const system = systems[seed % systems.length]!
-    const hunt = { system, cluster: 'sim', options: {}, timeLimitS: TIME_LIMIT_S } as const
+    const hunt = { system, backend: 'sim', options: {}, timeLimitS: TIME_LIMIT_S } as const
     const { history, executed, verdict } = await runInMemory(drawRun(hunt, seed, catalog), catalog)
     const text = JSON.stringify([[...history], executed.executed, { ...verdict, input: '' }])
     digests[seed] = `${system} ${createHash('sha256').update(text).digest('hex')}`

@@ -63,7 +63,7 @@ const listParameters = ({ parameters }: Scenario) =>
   })
 
 const describeRun = (scenario: Scenario): readonly string[] => [
-  ...['./store.mjs', '--cluster', 'sim', '--option', `mode=${scenario.mode}`],
+  ...['./store.mjs', '--backend', 'sim', '--option', `mode=${scenario.mode}`],
   ...listParameters(scenario).flatMap(([name, value]) => [`--${name}`, value]),
   '--seed=1',
 ]
@@ -73,7 +73,7 @@ const writeConfig = (scenario: Scenario): string => {
     name.replace(/-(.)/, (_, letter) => letter.toUpperCase()),
     value,
   ])
-  const system = { system: './store.mjs', cluster: 'sim', options: { mode: scenario.mode } }
+  const system = { system: './store.mjs', backend: 'sim', options: { mode: scenario.mode } }
   const entry = { ...system, ...Object.fromEntries(parameters) }
   writeFileSync(join(cwd, 'config.json'), JSON.stringify({ retries: 1, again: 1, runs: [entry] }))
   return 'config.json'

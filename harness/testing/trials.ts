@@ -15,7 +15,7 @@ export const huntFactory =
   (system: string, timeLimitS: number) =>
   (options: OptionTexts, focus: Partial<Hunt> = {}): Hunt => ({
     system,
-    cluster: 'sim',
+    backend: 'sim',
     options,
     timeLimitS,
     // The tests of seeded bugs must prove that the checkers find them, without help from inside the system.

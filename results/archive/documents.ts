@@ -4,10 +4,10 @@
  * may be added at any time. The commands themselves do not load this module.
  */
 import { z } from 'zod'
+import { branchesRecord } from '../branches.ts'
 import { campaignRecord } from '../campaign.ts'
 import { ciRecord } from '../ci/record.ts'
 import { findingPlan, huntRecord } from '../finding.ts'
-import { branchesRecord } from '../machine.ts'
 import { outcomes } from '../outcome.ts'
 import { runRecord } from '../run.ts'
 import { violationShare } from '../violation-share.ts'
@@ -230,7 +230,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     volumes: texts,
     folders: texts,
     images: texts,
-    snapshots: texts.describe('snapshots and disks of the deterministic machine'),
+    cacheEntries: texts.describe('files of images and bundles, cached for virtual time'),
   }).describe('Names of everything that was removed.'),
   init: versioned({
     start: z.string(),

@@ -1,4 +1,5 @@
 /** Text helpers that all CI report formats share. */
+import { backendTraits } from '../backends.ts'
 import { pluralize } from '../report/text.ts'
 import { type CaseRecord, type CiRecord, countByResult } from './record.ts'
 
@@ -27,10 +28,10 @@ export const describeVerdict = ({
 }: CaseRecord): readonly string[] => [says, proofFaults, expected].filter((part) => part !== '')
 
 /** Says how often the violation reproduced when the schedule was rerun; empty if it was not rerun. */
-export const describeRepeats = ({ again, cluster }: CaseRecord): string => {
+export const describeRepeats = ({ again, backend }: CaseRecord): string => {
   if (again === undefined || again.runs === 0) return ''
   const [low, high] = again.interval.map((share) => `${Math.round(100 * share)} %`)
-  const seeds = cluster === 'sim' || cluster === 'vm' ? ' with other seeds' : ''
+  const seeds = backendTraits[backend].isDeterministic ? ' with other seeds' : ''
   return `again in ${again.violations} of ${again.runs} runs of the same schedule${seeds} (95 % interval: ${low} to ${high})`
 }
 

@@ -151,7 +151,7 @@ const endOf = (one: CaseRecord, maxBytes: number): ResultElement | undefined => 
 const propertiesOf = (one: CaseRecord): Readonly<Record<string, string>> => ({
   seed: String(one.seed),
   command: one.command,
-  cluster: one.cluster,
+  backend: one.backend,
   place: one.place,
   ...(one.run === undefined ? {} : { run: one.run }),
   ...(one.again === undefined ? {} : { again: describeRepeats(one) }),

@@ -5,8 +5,8 @@
 import { z } from 'zod'
 import { readJson } from '../archive/read-json.ts'
 import { reasonSchema } from '../archive/verdict.ts'
+import { backendNames } from '../backends.ts'
 import { type Conclusion, conclude, concludeWith, hasReason, outcomes, VALID } from '../outcome.ts'
-import { clusterNames } from '../run-parameters.ts'
 import { violationShare } from '../violation-share.ts'
 
 const count = z.number().int().nonnegative()
@@ -43,7 +43,7 @@ export const caseRecord = z.object({
   system: z.string(),
   workload: z.string(),
   faults: z.string().describe('`none`, faults separated by commas, a template, or a plan file'),
-  cluster: z.enum(clusterNames),
+  backend: z.enum(backendNames),
   seed: z.number().int(),
   command: z.string().describe('command that repeats the test'),
   outcome: z.enum(outcomes).describe('an expected violation that was found is `valid`'),

@@ -1,4 +1,5 @@
 /** Suggests next steps for a run without a verdict. The advice depends on reason codes, never on the messages. */
+import { backendTraits } from '../backends.ts'
 import { hasReason, listErrorReasons, type ReasonCode } from '../outcome.ts'
 import type { ReportInput } from './findings.ts'
 import { printableLine } from './text.ts'
@@ -14,7 +15,7 @@ export const suggestNextSteps = ({
   const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
   const overrides =
-    run === undefined ? adviceForFiles : run.cluster === 'hosts' ? adviceForHosts : {}
+    run === undefined ? adviceForFiles : backendTraits[run.backend].isExternal ? adviceForHosts : {}
   const table = { ...advice, ...overrides }
   const name = printableLine(run?.id ?? verdict.input, 200)
   const texts = shown.flatMap(({ code }) => table[code] ?? [])

@@ -3,10 +3,12 @@
  * repeats the run. Lines are at most 100 columns and need no colour, so they read the same in a CI log. Commands, paths and
  * quoted logs may be longer, so that they can be copied.
  */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import chalk from 'chalk'
 import type { History } from '../../checkers/core/history/history.ts'
+import { backendTraits } from '../backends.ts'
 import { listErrorReasons } from '../outcome.ts'
 import { formatReplayCommand } from '../replay-command.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
@@ -72,12 +74,6 @@ const QUOTED_MAX = 60
 /** Log lines often end with the cause, so quoted lines may be wider than the report. */
 const QUOTED_WIDTH = 240
 
-/** Names the backends on which a replay can stop. */
-const exactPlaces: Partial<Record<RunRecord['cluster'], string>> = {
-  vm: ' in the deterministic machine',
-  lockstep: ' on virtual time',
-}
-
 /** The report as text, without a newline at its end. Colours follow chalk's level, hence NO_COLOR. */
 export const consoleReport = (report: ConsoleReport): string => {
   const { run, verdict, history, folder, reportPath, logs = [] } = report
@@ -89,7 +85,8 @@ export const consoleReport = (report: ConsoleReport): string => {
   const shownProof = anomaly && buildProof(history, anomaly, findings.events, bounds)
   const messageLog = join(folder, 'logs', MESSAGE_LOG)
   const messages = anomaly !== undefined && existsSync(messageLog) ? messageLog : undefined
-  const last = run && run.cluster in exactPlaces ? shownProof?.operations.at(-1) : undefined
+  const last =
+    run && backendTraits[run.backend].isInspectable ? shownProof?.operations.at(-1) : undefined
   const inside = last && `${formatReplayCommand(folder)} --stop-at event:${last.index}`
   const paths = { repeat: run?.command, inside, run: folder, messages, report: reportPath }
   return joinBlocks([
@@ -170,7 +167,7 @@ const describeRun = (run: RunRecord): string => {
   const what = `${describeSystem(run)} with the ${printableLine(workload, 60)} workload`
   const broken =
     faults.length === 0 ? 'no faults' : `faults: ${printableLine(faults.join(', '), 200)}`
-  const place = exactPlaces[run.cluster] ?? ''
+  const place = backendTraits[run.backend].isInspectable ? ' on virtual time' : ''
   const begun = printableLine(startedAt.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC'), 40)
   return `${what}, ${pluralize(nodes, 'node')}${place}, seed ${seed}, begun ${begun}; ${broken}`
 }

@@ -4,7 +4,7 @@
  */
 import type { History } from '../../checkers/core/history/history.ts'
 import type { LongestPrefix } from '../../checkers/strong-consistency/linearizable/longest-prefix.ts'
-import { type BranchesRecord, describeBranches } from '../machine.ts'
+import { type BranchesRecord, describeBranches } from '../branches.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { groupErrors } from './errors.ts'
 import { buildFatePlot } from './fates.ts'
@@ -33,7 +33,7 @@ export interface PageInput {
   readonly logs?: readonly NodeLog[]
   /** The message log, if schism routed the messages between the nodes. */
   readonly messages?: readonly MessagePiece[]
-  /** For a run in the deterministic VM: the `npx schism replay …` command, and the results of `--branch`. */
+  /** For a run on virtual time: the `npx schism replay …` command, and the results of `--branch`. */
   readonly replayCommand?: string
   readonly branches?: BranchesRecord
 }

@@ -94,7 +94,7 @@ const pageProof = (
     digits,
     span: found.span,
     graph: cycle,
-    /** For a run in the deterministic VM: per operation, the command that replays the run up to its invocation. */
+    /** For a run on virtual time: per operation, the command that replays the run up to its invocation. */
     stopCommands: replayCommand
       ? operations.map(({ index }) => `${replayCommand} --stop-at event:${index}`)
       : [],

@@ -221,7 +221,7 @@ const sampleRecord = (workload: 'set' | 'register', cuts: readonly number[]): Ru
     }),
     system,
     assertions: 'off',
-    cluster: 'docker',
+    backend: 'docker',
     systemVersion: workload === 'set' ? '7.0.15' : '3.4.23',
     options: workload === 'set' ? {} : { reads: 'linearizable' },
     workload,

@@ -7,7 +7,8 @@ import { monotonicMs } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import { settleAll } from '../../base/promises.ts'
 import type { ClusterNode, Member, Peer } from '../../plugin/members.ts'
-import type { ClusterKind, ClusterRequest, RunningCluster } from '../cluster.ts'
+import type { CleanOptions, ProbeRequest } from '../backend.ts'
+import type { ClusterRequest, RunningCluster } from '../cluster.ts'
 import { withSdkOutput } from '../shared/assertions/sdk-records.ts'
 import type { PreparedImage } from '../shared/engine/build.ts'
 import {
@@ -44,8 +45,8 @@ import { listIpAddresses } from './traffic/places.ts'
 import { isRoutable } from './tunnel/routable.ts'
 import { type OpenTunnel, RELAY_NAME, startTunnel } from './tunnel/tunnel.ts'
 
-export const dockerCluster: ClusterKind = {
-  up: async (request) => {
+export const dockerCluster = {
+  up: async (request: ClusterRequest): Promise<RunningCluster> => {
     const engine = openEngine()
     const info = await describeEngine(engine)
     const others = openOtherEngines()
@@ -66,11 +67,12 @@ export const dockerCluster: ClusterKind = {
       throw error
     }
   },
-  clean: async (options) => {
+  clean: async (options: CleanOptions) => {
     const engine = openEngine()
     return { ...(await cleanLeftovers(engine, options)), images: await removeOldImages(engine) }
   },
-  support: (building) => checkEngineSupport(openEngine(), building),
+  /** Checks the engine. Abilities can be tried only once the images exist. @param building if given, builds them first */
+  support: (building?: ProbeRequest['building']) => checkEngineSupport(openEngine(), building),
 }
 
 /** Removes what earlier runs left behind. A failure only prints a warning, so that this run can still start. */
@@ -97,12 +99,12 @@ export const removeRun = (engine: Engine, runId: string) =>
   )
 
 /** Starts a cluster from images that the engine has. After a failure, the caller removes what was created. */
-export const startContainers = async (
+const startContainers = async (
   engine: Engine,
   info: EngineInfo,
   images: RunImages,
   asked: ClusterRequest,
-  others: readonly OtherEngine[] = [],
+  others: readonly OtherEngine[],
 ): Promise<RunningCluster> => {
   const request = withSdkOutput(asked)
   const { runId, signal } = request

@@ -1,11 +1,12 @@
 /** Checks the subnets of a compose file against the routes of the engine's host, which may be a remote machine. */
+
 import { UsageError } from '../../base/errors.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { ClusterRequest } from '../cluster.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
+import { joinFrames } from '../shared/engine/frames.ts'
 import { createRunLabels } from '../shared/engine/labels.ts'
 import { findSubnetConflict, readHostAddresses } from '../shared/host-addresses.ts'
-import { joinFrames } from './logs.ts'
 
 /** Prints the routes and name servers, with the file name before each line. `-s` tolerates a host without IPv6. */
 const printFiles = [

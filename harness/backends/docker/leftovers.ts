@@ -24,7 +24,7 @@ export interface RunResource {
 /** The grace period for a starting cluster: the longest time from creating a resource to connecting to the agent. */
 export const STARTUP_GRACE_MS = 60_000
 
-/** The grace period for containers that have no agent, such as those that build the disks for `--cluster vm`. */
+/** The grace period for containers that have no agent, such as those that build the supervisor for virtual time. */
 const WITHOUT_AGENT_MS = 3_600_000
 
 /** Finds the dead runs among the owners of these resources, which may be on several engines. @returns their keys */

@@ -1,4 +1,5 @@
 /** Reads the output of nodes, across restarts and kills. */
+
 import { createWriteStream } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,6 +7,7 @@ import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
 import { settleAll } from '../../base/promises.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
+import { joinFrames, splitFrames } from '../shared/engine/frames.ts'
 import { SEARCHED_LINES } from '../shared/logged-error.ts'
 import { toEngineTime } from './engine-time.ts'
 import type { DockerNode } from './node.ts'
@@ -114,20 +116,4 @@ const keepLastLines = (log: Buffer, lines: number): Buffer => {
     if (end < 0) return log
   }
   return log.subarray(end + 1)
-}
-
-/**
- * The engine multiplexes stdout and stderr into frames: an 8-byte header (stream, 3 zeros, length) and a payload.
- * Concatenates the payloads; the last frame may be truncated.
- */
-export const joinFrames = (framed: Buffer): Buffer => Buffer.concat(splitFrames(framed))
-
-const splitFrames = (framed: Buffer): readonly Buffer[] => {
-  const payloads: Buffer[] = []
-  for (let at = 0; at + 8 <= framed.length; ) {
-    const end = at + 8 + framed.readUInt32BE(at + 4)
-    payloads.push(framed.subarray(at + 8, end))
-    at = end
-  }
-  return payloads
 }

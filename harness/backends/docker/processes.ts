@@ -3,18 +3,20 @@
  * these operations may be repeated and combined in any order: each does nothing to a node that is already in the target
  * state, and only `start` revives a dead node.
  */
+
 import type { Container } from 'dockerode'
 import { milliseconds, monotonicMs, realClock, sleep } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import type { Ending, NodeProcess, Processes } from '../../plugin/capabilities/processes.ts'
 import { findNode } from '../cluster.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
+import { joinFrames } from '../shared/engine/frames.ts'
 import type { Agent } from './agent.ts'
 import { hasController } from './cgroups.ts'
 import { createNodeRunner, inspectNode, readNodePid } from './containers.ts'
 import type { ExitWatcher } from './exits.ts'
 import { restoreLimits } from './limits.ts'
-import { joinFrames, readLastLines } from './logs.ts'
+import { readLastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
 import { SignalFreezer } from './signal-freezer.ts'
 

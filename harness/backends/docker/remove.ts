@@ -2,6 +2,7 @@
  * Removes the containers, networks and volumes of runs. It finds them by label alone, so it also works when their controller
  * is dead. A resource that is already gone, or that another process is removing, counts as removed.
  */
+
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { milliseconds, realClock, sleep, withDeadline } from '../../base/clock.ts'
@@ -10,6 +11,7 @@ import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import { succeeds } from '../../base/promises.ts'
 import { cleanTempFolders } from '../../base/temp-folder.ts'
 import { debianReleases } from '../../plugin/container.ts'
+import type { CleanOptions } from '../backend.ts'
 import type { CleanReport } from '../cluster.ts'
 import { findImageId } from '../shared/engine/base-image.ts'
 import { NoEngine } from '../shared/engine/connection/endpoint.ts'
@@ -23,11 +25,7 @@ import { findAbandonedRuns, type RunResource, toRunKey } from './leftovers.ts'
 import { isPodman } from './podman.ts'
 import { openOtherEngines } from './swarm.ts'
 
-export interface CleanOptions {
-  /** Also remove the live runs of other processes in our PID namespace. */
-  readonly all: boolean
-  /** Also remove the clusters that were left running on purpose. */
-  readonly kept?: boolean
+interface LeftoverOptions extends CleanOptions {
   /** The grace period for clusters that are still starting. Defaults to `STARTUP_GRACE_MS`. */
   readonly startMs?: number
 }
@@ -35,8 +33,8 @@ export interface CleanOptions {
 /** Removes what dead controllers left behind. Never touches the runs of this process. */
 export const cleanLeftovers = async (
   engine: Engine,
-  { all, kept = false, startMs }: CleanOptions,
-): Promise<Omit<CleanReport, 'images'>> => {
+  { all, kept = false, startMs }: LeftoverOptions,
+): Promise<Omit<CleanReport, 'images' | 'cacheEntries'>> => {
   const engines = [engine, ...openOtherEngines().map((other) => other.engine)]
   // If an engine is unreachable, treat no run as abandoned: its live agent may be there. The removal below reports the error.
   const dead = await Promise.all(engines.map(listOwned))

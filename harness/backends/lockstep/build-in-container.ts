@@ -1,16 +1,15 @@
 /** Builds the supervisor in a container, for hosts without a C compiler. It is linked statically, so the host's libc does not matter. */
-import { randomUUID } from 'node:crypto'
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { extract } from 'tar-stream'
-import { joinFrames } from '../docker/logs.ts'
-import { removeLabelled } from '../docker/remove.ts'
 import { packEntries } from '../shared/engine/archive.ts'
-import { callEngine, openEngine, whyNoEngine } from '../shared/engine/engine.ts'
+import { openEngine, whyNoEngine } from '../shared/engine/engine.ts'
+import { joinFrames } from '../shared/engine/frames.ts'
 import { ensureDebianImage } from '../shared/engine/images.ts'
-import { createRunLabels, labelKeys } from '../shared/engine/labels.ts'
 import { findArchitecture } from '../shared/engine/processor.ts'
+import { withScratchContainer } from '../shared/engine/scratch-container.ts'
 
 export interface ContainerBuild {
   /** The folder of `build.sh`, and the paths of all files in it. */
@@ -44,20 +43,14 @@ export const buildInContainer = async ({
     text: readFileSync(file, 'utf8'),
   }))
 
-  const runId = `supervisor-${randomUUID()}`
-  await callEngine('build the supervisor', async () => {
-    const container = await engine.createContainer({
-      Image: image.id,
-      Cmd: ['sh', '-c', SCRIPT, 'sh', ...flags],
-      Labels: { ...createRunLabels(runId) },
-      NetworkDisabled: true,
-    })
+  const options = { Image: image.id, Cmd: ['sh', '-c', SCRIPT, 'sh', ...flags] }
+  await withScratchContainer(engine, 'build the supervisor', options, async (container) => {
     await container.putArchive(packEntries(entries), { path: '/' })
     await container.start()
     if ((await container.wait()).StatusCode !== 0)
       throw new Error(`${joinFrames(await container.logs({ stderr: true }))}`.trim())
     await unpack(await buffer(await container.getArchive({ path: '/built' })), output)
-  }).finally(() => removeLabelled(engine, (labels) => labels[labelKeys.run] === runId))
+  })
 }
 
 const unpack = async (tar: Buffer, folder: string): Promise<void> => {

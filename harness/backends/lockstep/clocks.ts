@@ -1,23 +1,17 @@
 /** Clock faults under the supervisor. Each node has its own wall clock (`supervisor/skew.c`), which all its processes read. */
+
 import { milliseconds } from '../../base/clock.ts'
 import { EnvironmentError } from '../../base/errors.ts'
-import type { ClockReading, ClockScope, Clocks, Skew } from '../../plugin/capabilities/clocks.ts'
+import type { ClockReading, Clocks, Skew } from '../../plugin/capabilities/clocks.ts'
 import { type ActiveSkew, sumSkewsMs } from '../shared/simulated/skews.ts'
 import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
+import { refuseClockScope } from './support.ts'
 
 const NO_SKEW = {
   jump: { kind: 'jump', ms: 0 },
   drift: { kind: 'drift', ppm: 0 },
   strobe: { kind: 'strobe', ms: 0, periodMs: 0 },
 } as const
-
-/** @throws EnvironmentError if a skew is meant for other clocks than the supervisor has */
-export const requireWholeWallClock = (scope: ClockScope): void => {
-  if (scope.monotonic || scope.process !== undefined)
-    throw new EnvironmentError(
-      '--cluster lockstep skews only the wall clock of a whole node; leave `monotonic` and `process` out of the plan',
-    )
-}
 
 /** @param ask asks the tested system for its time; omit it if the system cannot report it */
 export const createLockstepClocks = (
@@ -50,7 +44,8 @@ export const createLockstepClocks = (
 
   return {
     set: async (names, skew, scope = {}) => {
-      requireWholeWallClock(scope)
+      const refusal = refuseClockScope(scope)
+      if (refusal !== undefined) throw new EnvironmentError(`virtual time ${refusal}`)
       clear(skew.kind)
       // The supervisor counts the periods of a strobe from the start of the run.
       const since = skew.kind === 'strobe' ? 0 : clock.now()

@@ -1,4 +1,4 @@
-/** `--cluster lockstep`: the clock of a run whose nodes run under the supervisor, and the check whether this host can do that. */
+/** `--backend lockstep`: the clock of a run whose nodes run under the supervisor, and the check whether this host can do that. */
 import { dirname } from 'node:path'
 import { seconds } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
@@ -10,24 +10,22 @@ import type {
   RunningCluster,
   SupportCheck,
 } from '../cluster.ts'
+import type { RunControls } from '../controls.ts'
 import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
-import type { LockstepControls } from './controls.ts'
 import { Supervisor } from './supervisor.ts'
 
 /** The virtual time that a run may take beyond its time limit, to start and to recover. */
 const OVERTIME_S = 1800
-/** The supervisor has 254 addresses, and a real system also needs some for its helpers and its clients. */
-const MAX_NODES = 200
 /** A virtual second with more events would take minutes. */
 const MAX_EVENTS_PER_SECOND = 2_000_000
 
 export interface LockstepRun {
   readonly seed: number
   readonly timeLimitS: number
-  /** The backend to recommend for what the supervisor cannot run. */
-  readonly fallback: 'programs' | 'vm'
-  readonly controls: LockstepControls
+  /** Returns the advice for what the supervisor cannot run. */
+  readonly advise: () => string
+  readonly controls: RunControls
 }
 
 /** What a cluster on virtual time gets from its environment. */
@@ -48,12 +46,9 @@ export interface Lockstep {
  * @throws EnvironmentError if this host cannot run the supervisor
  */
 export const lockstepEnvironment = async (
-  { seed, timeLimitS, fallback, controls }: LockstepRun,
+  { seed, timeLimitS, advise, controls }: LockstepRun,
   createCluster: (lockstep: Lockstep, request: ClusterRequest) => RunningCluster,
 ): Promise<Environment> => {
-  const obstacle = await whyNoLockstep()
-  if (obstacle !== undefined)
-    throw new EnvironmentError(`--cluster lockstep ${obstacle}; use --cluster ${fallback}`)
   const executable = await ensureSupervisor()
   const clock = new Scheduler(seconds(timeLimitS + OVERTIME_S), MAX_EVENTS_PER_SECOND)
   const loss = new AbortController()
@@ -61,7 +56,7 @@ export const lockstepEnvironment = async (
   const giveUp = (reason: string): void => {
     // The other nodes would probably get stuck, too, and each would use up the watchdog's limit.
     clock.companion = undefined
-    loss.abort(new EnvironmentError(`${reason}; use --cluster ${fallback}`, 'unsupported'))
+    loss.abort(new EnvironmentError(`${reason}${advise()}`, 'unsupported'))
   }
   return {
     clock,
@@ -72,10 +67,6 @@ export const lockstepEnvironment = async (
         throw loss.signal.reason ?? error
       }),
     up: async (request) => {
-      if (request.nodes > MAX_NODES) {
-        const message = `--cluster lockstep runs at most ${MAX_NODES} nodes; use --cluster ${fallback}`
-        throw new EnvironmentError(message, 'unsupported')
-      }
       const { traceFile, branch, stop } = controls
       const options = { executable, seed, traceFile }
       const supervisor = await clock.standStill(Supervisor.start(clock, options))
@@ -146,5 +137,5 @@ export const checkLockstep = async (): Promise<SupportCheck> => {
   const whyNoServers = await whyNoLockstepServers()
   return whyNoServers === undefined
     ? { name: 'lockstep', state: 'ok', says: 'programs and real systems run on virtual time' }
-    : limited(`runs programs on virtual time, but ${whyNoServers}; use --cluster vm for those`)
+    : limited(`runs programs on virtual time, but ${whyNoServers}; those run only in containers`)
 }

@@ -61,15 +61,17 @@ test('a fault that is aimed at the message of a program follows it within a mill
 test('a trigger on unsynced writes is refused for a program', async () => {
   aimPowerFailures({ on: 'send', unsynced: true })
   expect(await run('correct', '--time-limit 7 --plan plan.json')).toContain(
-    'triggers with "unsynced" need --cluster sim',
+    '--backend lockstep: cannot trigger a fault on unsynced writes',
   )
 })
 
 test.each(['disk-full', 'clock-jump', 'hold-thread'])(
   'a program in real time refuses %s in one line',
   async (fault) => {
-    expect(await run('correct', `--cluster programs --faults ${fault}`)).toBe(
-      `253 schism: fault ${fault} is not available for a program in real time; it needs --cluster lockstep`,
+    expect(await run('correct', `--backend programs --faults ${fault}`)).toMatch(
+      new RegExp(
+        `^254 schism: --backend programs: cannot inject the fault ${fault} into \\S+; use --backend lockstep$`,
+      ),
     )
   },
 )

@@ -1,7 +1,6 @@
 /** The capabilities that the supervisor gives to any cluster: clocks, disks and breakpoints. */
 
 import { random } from '../../base/random.ts'
-import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { Breakpoints } from '../../plugin/capabilities/breakpoints.ts'
 import type { Clocks } from '../../plugin/capabilities/clocks.ts'
 import type { ClusterRequest } from '../cluster.ts'
@@ -9,10 +8,7 @@ import { createLockstepBreakpoints } from './breakpoints.ts'
 import { createLockstepClocks } from './clocks.ts'
 import { LockstepDisks } from './disks.ts'
 import type { SupervisedNodes } from './nodes.ts'
-
-const DISK_ABILITIES: readonly Ability[] = ['volume', 'disk-rate', 'breakpoint']
-
-export const supervisedAbilities: readonly Ability[] = ['clock', ...DISK_ABILITIES]
+import { DISK_ABILITIES } from './support.ts'
 
 export interface SupervisedFaultOptions extends Pick<ClusterRequest, 'needs'> {
   readonly seed: number

@@ -7,9 +7,8 @@ import type { ProgramHost, ProgramListener, ProgramProcess } from '../shared/mae
 import { explainMissingCommand } from '../shared/maelstrom/interpreter.ts'
 import { createProgramCluster, type ProgramRun } from '../shared/maelstrom/processes.ts'
 import { SDK_VARIABLE } from '../shared/node/sdk-writer.ts'
-import type { LockstepControls } from './controls.ts'
 import type { LockstepDisks } from './disks.ts'
-import { type Lockstep, lockstepEnvironment } from './environment.ts'
+import { type Lockstep, type LockstepRun, lockstepEnvironment } from './environment.ts'
 import { createSupervisedFaults } from './faults.ts'
 import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'
 import { blamesSandbox } from './sandbox-crashes.ts'
@@ -23,13 +22,9 @@ const INPUT_DELAY_NS = 100_000
 /** @throws EnvironmentError if this host cannot run the supervisor */
 export const lockstepProgramEnvironment = (
   program: ProgramRun,
-  timeLimitS: number,
-  controls: LockstepControls,
+  run: LockstepRun,
 ): Promise<Environment> =>
-  lockstepEnvironment(
-    { seed: program.seed, timeLimitS, fallback: 'programs', controls },
-    (lockstep, request) => createCluster(program, lockstep, request),
-  )
+  lockstepEnvironment(run, (lockstep, request) => createCluster(program, lockstep, request))
 
 const locateInSandbox = (node: string): string => `${DATA_FOLDER}/${node}`
 
@@ -77,7 +72,7 @@ class LockstepHost implements ProgramHost {
     )
   readonly sandboxHint =
     'on virtual time, a program has no network, a private /tmp, few environment variables and no relative paths out of its project; ' +
-    'if it needs more, use --cluster programs'
+    'if it needs more, use --backend programs'
 
   constructor(
     private readonly lockstep: Lockstep,

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { files } from '../../../results/store.ts'
-import type { StoppedRun } from './controls.ts'
+import type { StoppedRun } from '../controls.ts'
 
 /** Creates the folder with the logs, a list of the processes, and each node's files and gdb script. */
 export const createStopFolder = async (

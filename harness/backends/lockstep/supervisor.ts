@@ -5,8 +5,8 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { EnvironmentError } from '../../base/errors.ts'
+import type { StoppedNode } from '../controls.ts'
 import type { Companion, Scheduler } from '../shared/simulated/scheduler.ts'
-import type { StoppedNode } from './controls.ts'
 import { mapHostPids } from './host-pids.ts'
 import {
   type Answer,

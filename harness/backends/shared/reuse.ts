@@ -3,7 +3,7 @@
  * containers with empty data folders, which saves several seconds.
  */
 import { settleAll, succeeds } from '../../base/promises.ts'
-import type { ClusterKind, ClusterRequest, RunningCluster } from '../cluster.ts'
+import type { ClusterRequest, ClusterStarter, RunningCluster } from '../cluster.ts'
 
 interface ReusableCluster {
   readonly key: string
@@ -11,10 +11,10 @@ interface ReusableCluster {
   readonly needs: ReadonlySet<string>
 }
 
-export class ReusedClusters implements Pick<ClusterKind, 'up'> {
+export class ReusedClusters implements ClusterStarter {
   private free: ReusableCluster[] = []
 
-  constructor(private readonly kind: Pick<ClusterKind, 'up'>) {}
+  constructor(private readonly starter: ClusterStarter) {}
 
   async up(request: ClusterRequest): Promise<RunningCluster> {
     const { systemName, nodes, options, version, image, hasAssertions } = request
@@ -30,7 +30,7 @@ export class ReusedClusters implements Pick<ClusterKind, 'up'> {
     }
     // Remove the idle clusters first, because they would compete with the new one for CPU time.
     await this.close()
-    return this.lend({ key, needs, cluster: await this.kind.up(request) })
+    return this.lend({ key, needs, cluster: await this.starter.up(request) })
   }
 
   /** Removes the idle clusters. */

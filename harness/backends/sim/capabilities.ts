@@ -5,11 +5,8 @@
 
 import { EnvironmentError } from '../../base/errors.ts'
 import type { Clocks } from '../../plugin/capabilities/clocks.ts'
-import type { Network } from '../../plugin/capabilities/network.ts'
 import type { Processes, ProcessState } from '../../plugin/capabilities/processes.ts'
-import { CLIENTS, type Traffic } from '../../plugin/capabilities/traffic.ts'
 import { findNode } from '../cluster.ts'
-import type { SimNetwork } from '../shared/simulated/network.ts'
 import type { Scheduler } from '../shared/simulated/scheduler.ts'
 import type { SimNode } from './node.ts'
 
@@ -17,38 +14,6 @@ type Nodes = ReadonlyMap<string, SimNode>
 
 const pick = (nodes: Nodes, names: readonly string[]): readonly SimNode[] =>
   names.map((name) => findNode([...nodes.values()], name))
-
-export const createSimLinks = (
-  network: SimNetwork,
-  nodes: ReadonlyMap<string, unknown>,
-): Network => ({
-  setGrudge: async (grudge) => network.setGrudge(grudge),
-  clear: async () => network.setGrudge({}),
-  countDropped: async () => network.dropped,
-  probe: async () => {
-    const ends = [...nodes.keys(), CLIENTS]
-    return ends.flatMap((to) =>
-      ends
-        .filter((from) => from !== to)
-        .map((from) => {
-          const outcome = network.isCut(from, to) ? 'dropped' : 'delivered'
-          return { from, to, outcome } as const
-        }),
-    )
-  },
-})
-
-export const createSimTraffic = (network: SimNetwork): Traffic => ({
-  shape: async (links, shaping) => network.shape(links, shaping),
-  clear: async (kind) => network.clear(kind),
-  counts: async (kind) => network.counts(kind),
-  echo: async (links, options) =>
-    links.map((link) => ({ link, sent: options.count, replies: network.echo(link, options) })),
-  badChecksums: async () => Object.fromEntries(network.refused),
-  // The simulated network has no connections to list or reset.
-  connections: async () => [],
-  reset: async () => [],
-})
 
 export const createSimProcesses = (nodes: Nodes, scheduler: Scheduler): Processes => {
   const onEach = (names: readonly string[], work: (node: SimNode) => void): void => {

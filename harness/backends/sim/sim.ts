@@ -2,6 +2,7 @@
  * The simulated cluster: the programs of a reference system with their network, disks and clocks, all in this process,
  * on virtual time and with random numbers from one seed. The same seed and code give the same run, event for event.
  */
+
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
@@ -9,7 +10,6 @@ import type { Schedule } from '../../../results/schedule.ts'
 import { milliseconds, seconds, sleep } from '../../base/clock.ts'
 import { EnvironmentError, messageOf, NotReady } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
-import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { PrintedLine } from '../../plugin/capabilities/logs.ts'
 import type { Messages } from '../../plugin/capabilities/messages.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
@@ -23,36 +23,14 @@ import { SimulatedAssertions } from '../shared/assertions/simulated.ts'
 import { clusterMembership, restrictToMembers } from '../shared/membership.ts'
 import { MessageLog } from '../shared/message-log.ts'
 import { MessageWatch } from '../shared/message-watch.ts'
+import { createSimLinks, createSimTraffic } from '../shared/simulated/capabilities.ts'
 import { SimClients } from '../shared/simulated/clients.ts'
 import { SimNetwork } from '../shared/simulated/network.ts'
 import { Scheduler } from '../shared/simulated/scheduler.ts'
-import {
-  createSimClocks,
-  createSimLinks,
-  createSimProcesses,
-  createSimTraffic,
-} from './capabilities.ts'
+import { createSimClocks, createSimProcesses } from './capabilities.ts'
 import { createSimDisks } from './disks.ts'
 import { SimNode } from './node.ts'
 import { randomByTime } from './random-by-time.ts'
-
-/** The abilities of a simulated cluster. Faults on files, resource limits and TCP connections need containers. */
-export const simAbilities: ReadonlySet<Ability> = new Set<Ability>([
-  'partition',
-  'hold',
-  'loss',
-  'delay',
-  'duplicate',
-  'reorder',
-  'corrupt',
-  'rate',
-  'processes',
-  'freezer',
-  'clock',
-  'volume',
-  'disk-rate',
-  'membership',
-])
 
 const READY_POLL_MS = 50
 
@@ -65,7 +43,7 @@ interface SimulatedRun {
   readonly assertions?: 'on' | 'off'
 }
 
-interface SimRequest extends Pick<ClusterRequest, 'system' | 'nodes' | 'options' | 'needs'> {
+interface SimRequest extends Pick<ClusterRequest, 'system' | 'nodes' | 'options'> {
   readonly seed: number
   readonly scheduler: Scheduler
   /** Is called with every message that a running node receives. */
@@ -117,10 +95,9 @@ export const simulatedEnvironment = (
   }
 }
 
-/** Starts a simulated cluster. @throws EnvironmentError if the system or one of the faults cannot be simulated */
+/** Starts a simulated cluster. @throws EnvironmentError if the system cannot be simulated */
 const simCluster = (request: SimRequest): RunningCluster => {
   const { system, options, scheduler } = request
-  requireSimulatedAbilities(request)
   const peers = system.members(request.nodes).map((member) => ({ ...member, address: member.name }))
   const source = request.drawsByTime ? randomByTime(request.seed, scheduler) : random(request.seed)
   const chance = source.fork('simulation')
@@ -189,13 +166,6 @@ const clusterNode = (peer: Peer): ClusterNode => ({
     throw new EnvironmentError('a simulated node has no ports')
   },
 })
-
-const requireSimulatedAbilities = ({ needs = {} }: SimRequest): void => {
-  for (const [fault, abilities] of Object.entries(needs))
-    for (const ability of abilities)
-      if (!simAbilities.has(ability))
-        throw new EnvironmentError(`fault ${fault}: a simulated cluster has no ${ability}`)
-}
 
 /** The nodes, the network and the clients. */
 class Simulation {

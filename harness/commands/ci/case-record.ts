@@ -72,6 +72,6 @@ export const recordCaseNotRun = (
 })
 
 const describeCase = ({ name, place, faults, run }: Case) => {
-  const { system, workload, cluster, seed, command } = run
-  return { name, place, system, workload, faults, cluster, seed, command }
+  const { system, workload, backend, seed, command } = run
+  return { name, place, system, workload, faults, backend, seed, command }
 }

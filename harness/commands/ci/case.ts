@@ -2,13 +2,15 @@
  * A case is one run of the matrix. All cases are planned before the first one starts, so that an impossible case is
  * reported at once, and not after half an hour.
  */
+
+import type { BackendName } from '../../../results/backends.ts'
 import type { FindingPlan } from '../../../results/finding.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import type { ClusterName } from '../../../results/run-parameters.ts'
+import type { Demand } from '../../backends/backend.ts'
+import { chooseBackend, listAccepting } from '../../backends/choose.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import type { RunRequest } from '../../run/request.ts'
-import { chooseCluster, listClusters, type ResolvedSystem } from '../../targets/resolve.ts'
 import type { CiConfig } from './config.ts'
 
 export interface Case {
@@ -39,18 +41,23 @@ export const describeFaults = ({ faults = [], template, planFile }: RunRequest):
   planFile ?? template ?? (faults.join(',') || 'none')
 
 /**
- * Chooses the cluster of a case: its own setting, otherwise that of the configuration. `auto` simulates a reference system
+ * Chooses the backend of a case: its own setting, otherwise that of the configuration. `auto` simulates a reference system
  * if the case prefers that, or if no container engine is available.
  */
-export const chooseCaseCluster = (
-  system: ResolvedSystem,
-  own: ClusterName | undefined,
+export const chooseCaseBackend = (
+  demand: Demand,
+  own: BackendName | undefined,
   prefersSimulation: boolean,
   { config, hasEngine }: CaseContext,
-): Promise<ClusterName> => {
-  // One configuration may list programs and servers, so its setting applies only to the systems of its kind.
-  const general = listClusters(system).find((name) => name === config.cluster)
-  return chooseCluster(system, own ?? general, () => prefersSimulation || !hasEngine)
+): Promise<BackendName> => {
+  // One configuration may list programs and servers, so its setting applies only to the systems that the backend runs.
+  const general = listAccepting({ target: demand.target }).find(
+    ({ name }) => name === config.backend,
+  )
+  return chooseBackend(demand, {
+    asked: own ?? general?.name,
+    prefersSimulation: () => prefersSimulation || !hasEngine,
+  })
 }
 
 /** Runs `work`. If it throws a UsageError, prepends `place` (such as a configuration entry) to the message. */

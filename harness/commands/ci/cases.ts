@@ -2,13 +2,14 @@
 
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import type { BackendName } from '../../../results/backends.ts'
 import { type FindingPlan, findingFiles, listFindings } from '../../../results/finding.ts'
 import { formatReplayCommand } from '../../../results/replay-command.ts'
 import type { RunRecord, SystemSpec } from '../../../results/run.ts'
-import type { ClusterName } from '../../../results/run-parameters.ts'
 import { tally } from '../../../results/tally.ts'
 import { mapPaths, type UserSystem } from '../../../results/user-system.ts'
-import { whyNoLockstep } from '../../backends/lockstep/environment.ts'
+import { requireAccepted, toDemand } from '../../backends/choose.ts'
+import { backends, findObstacle } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { OwnFiles } from '../../judge/input.ts'
@@ -25,7 +26,7 @@ import {
 } from '../../run/trust.ts'
 import { hasSeededBug } from '../../search/minimize/finding.ts'
 import { type ResolvedSystem, resolveSystem } from '../../targets/resolve.ts'
-import { type Case, type CaseContext, chooseCaseCluster, withErrorPrefix } from './case.ts'
+import { type Case, type CaseContext, chooseCaseBackend, withErrorPrefix } from './case.ts'
 import type { MatrixEntry } from './config.ts'
 import { makeEntryCases } from './entry.ts'
 
@@ -127,13 +128,11 @@ const findEntrySystem = (
 }
 
 /** The backend that a finding needs in order to reproduce. Returns undefined if the configuration may choose. */
-const findOwnCluster = async ({
-  machine,
-  cluster,
-}: FindingPlan): Promise<ClusterName | undefined> => {
-  if (machine !== undefined) return 'vm'
-  if (cluster === 'lockstep') return (await whyNoLockstep()) === undefined ? cluster : undefined
-  return cluster === 'programs' ? cluster : undefined
+const findOwnBackend = async ({ backend }: FindingPlan): Promise<BackendName | undefined> => {
+  if (backend === undefined) return undefined
+  const own = backends[backend]
+  const isSpecial = own.isInspectable || own.runsOnlyPrograms
+  return isSpecial && !(await findObstacle(own, { hasServers: false })) ? backend : undefined
 }
 
 /** Creates the case that replays a finding. A user-defined system is looked up by name in the configuration. */
@@ -153,22 +152,28 @@ const makeFindingCase = async (
   for (const difference of listChangesSinceFinding(plan, catalog))
     context.warn(`${folder}: ${difference}`)
   const { anomaly, others = [] } = plan.violates
-  const isSimulated = (plan.cluster ?? 'sim') === 'sim'
+  const isSimulated = backends[plan.backend ?? 'sim'].isInMemory === true
   const request = {
     ...findingToRequest(plan, catalog),
     ...spec,
     planFile,
-    cluster: await chooseCaseCluster(system, await findOwnCluster(plan), isSimulated, context),
+    backend: await chooseCaseBackend(
+      { target: system },
+      await findOwnBackend(plan),
+      isSimulated,
+      context,
+    ),
     ...(hasSeededBug(plan) && { expect: [anomaly, ...others].join(',') }),
   }
   const run = planRun(request, catalog)
   requireConfigured(run, entries, catalog)
+  requireAccepted(toDemand(run, system), run.backend)
   return {
     name: `finding ${plan.system} ${basename(folder)}`,
     place: folder,
     run: {
       ...run,
-      command: `${formatReplayCommand(folder)}${run.cluster === 'docker' ? ' --cluster docker' : ''}`,
+      command: `${formatReplayCommand(folder)}${backends[run.backend].hasContainers ? ` --backend ${run.backend}` : ''}`,
     },
     faults: run.faults.join(',') || 'none',
     finding: plan,

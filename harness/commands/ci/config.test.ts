@@ -91,9 +91,9 @@ describe('a configuration', () => {
       warn: () => {},
     })
     const [last] = cases.slice(-1)
-    expect(last).toMatchObject({ run: { cluster: 'docker' }, place: 'runs.0' })
+    expect(last).toMatchObject({ run: { backend: 'docker' }, place: 'runs.0' })
     const known = cases.slice(0, -1)
-    expect(known.every(({ finding, run }) => finding !== undefined && run.cluster === 'sim')).toBe(
+    expect(known.every(({ finding, run }) => finding !== undefined && run.backend === 'sim')).toBe(
       true,
     )
     const expected = (name: string) => known.find((one) => one.name === name)?.run.expect
@@ -113,21 +113,21 @@ describe('a configuration', () => {
       resolvePath: (path) => join(findings, path),
     })
     expect(one).toMatchObject({
-      run: { cluster: 'sim', seed: 4, nodes: 3, timeLimitS: 2, options: { bug: 'RA3' } },
+      run: { backend: 'sim', seed: 4, nodes: 3, timeLimitS: 2, options: { bug: 'RA3' } },
     })
   })
 
   test('runs in containers if an engine is available, otherwise in the simulation if possible', async () => {
     const config = readConfig('c.json', {
-      runs: [{ system: ['etcd', 'raft'] }, { system: 'raft', cluster: 'docker' }],
+      runs: [{ system: ['etcd', 'raft'] }, { system: 'raft', backend: 'docker' }],
     })
-    const clusters = async (hasEngine: boolean) => {
+    const backends = async (hasEngine: boolean) => {
       const around = { source: 'c.json', catalog, resolvePath: () => '', warn: () => {} }
       const cases = await makeCases({ ...around, config, hasEngine })
-      return cases.map(({ run }) => run.cluster)
+      return cases.map(({ run }) => run.backend)
     }
-    expect(await clusters(true)).toEqual(['docker', 'docker', 'docker'])
-    expect(await clusters(false)).toEqual(['docker', 'sim', 'docker'])
+    expect(await backends(true)).toEqual(['docker', 'docker', 'docker'])
+    expect(await backends(false)).toEqual(['docker', 'sim', 'docker'])
   })
 })
 
@@ -149,8 +149,8 @@ describe('an invalid configuration', () => {
     ],
     [{ runs: [run], budget: -1 }, /^budget: /],
     [{ runs: [{ ...run, seeds: 0 }] }, /^runs\.0\.seeds: /],
-    [{ runs: [{ ...run, cluster: 'cloud' }] }, /^runs\.0\.cluster: .*docker.*sim/],
-    [{ runs: [run], cluster: 'cloud' }, /^cluster: /],
+    [{ runs: [{ ...run, backend: 'cloud' }] }, /^runs\.0\.backend: .*docker.*sim/],
+    [{ runs: [run], backend: 'cloud' }, /^backend: /],
     [[], /expected object/],
     [{ runs: [{ system: 'rafd' }] }, 'runs.0: unknown system "rafd"; did you mean "raft"?'],
     [
@@ -184,8 +184,8 @@ describe('an invalid configuration', () => {
       /runs\.0: .*plan\.json: made for the system raft, not for chain/,
     ],
     [
-      { runs: [{ system: 'etcd', cluster: 'sim' }] },
-      'runs.0: --cluster sim: cannot simulate etcd, only the reference systems in "schism list" and those from defineSimulation',
+      { runs: [{ system: 'etcd', backend: 'sim' }] },
+      'runs.0: --backend sim: cannot simulate etcd, only the reference systems in "schism list" and those from defineSimulation; use --backend docker',
     ],
     [{ runs: [{ system: './nowhere.ts' }] }, /runs\.0: .*nowhere\.ts: no such file/],
     [{ runs: [run], findings: 'nowhere' }, 'findings: nowhere: no such folder'],

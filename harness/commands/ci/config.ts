@@ -3,9 +3,11 @@
  * value counts as a list of one, so an entry of single values is one run. Field names equal the options of `schism
  * test`.
  */
+
 import { z } from 'zod'
 import type { OptionDeclaration } from '../../../checkers/core/options.ts'
 import { parseOption } from '../../../checkers/core/options.ts'
+import { renameClusterField } from '../../../results/backends.ts'
 import {
   type EntryName,
   MAX_SEED,
@@ -13,7 +15,7 @@ import {
   parameterNames,
   parseParameter,
   type RunParameters,
-  type runParameters,
+  runParameters,
   toConfigName,
 } from '../../../results/run-parameters.ts'
 import { composeSystem, hostsSystem, programSystem } from '../../../results/user-system.ts'
@@ -168,9 +170,9 @@ const configFields = {
   /** The first seed of entries that give only a number of seeds. */
   seed: seed.default(1),
   /**
-   * Default cluster for entries. `auto`: containers if an engine is available, otherwise the simulation if possible.
+   * Default backend for entries. `auto`: containers if an engine is available, otherwise the simulation if possible.
    */
-  cluster: z.enum(['docker', 'sim', 'vm', 'lockstep', 'programs', 'auto']).default('auto'),
+  backend: z.enum([...runParameters.backend.choices, 'auto']).default('auto'),
 }
 
 const config = z
@@ -189,9 +191,15 @@ export type CiOptions = z.input<typeof config>
  * @throws UsageError for the first problem
  */
 export const readConfig = (source: string, found: unknown): CiConfig =>
-  parseSettings(source, config, found, (place) =>
+  parseSettings(source, config, renameInEntries(found), (place) =>
     place[0] === 'runs' ? entryFields : configFields,
   )
+
+/** Lets entries keep the former name of `backend`. */
+const renameInEntries = (found: unknown): unknown => {
+  const { runs } = Object(found)
+  return Array.isArray(runs) ? { ...Object(found), runs: runs.map(renameClusterField) } : found
+}
 
 /**
  * Validates settings that a user has written.
@@ -204,7 +212,7 @@ export const parseSettings = <T>(
   found: unknown,
   fieldsAt: (place: readonly PropertyKey[]) => object,
 ): T => {
-  const result = schema.safeParse(found)
+  const result = schema.safeParse(renameClusterField(found))
   if (result.success) return result.data
   const unknown = unknownKey(result.error.issues, [])
   if (unknown === undefined) throw new UsageError(`${source}: ${formatFirstIssue(result.error)}`)

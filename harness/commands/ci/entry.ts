@@ -6,11 +6,12 @@ import {
   type RunParameters,
   toConfigName,
 } from '../../../results/run-parameters.ts'
+import { requireAccepted, toDemand } from '../../backends/choose.ts'
 import { hasReference } from '../../base/secret-references.ts'
 import { planRun } from '../../run/plan.ts'
-import { makeRequest, type RunRequest, readFinding } from '../../run/request.ts'
+import { listDemands, makeRequest, type RunRequest } from '../../run/request.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
-import { type Case, type CaseContext, chooseCaseCluster, describeFaults } from './case.ts'
+import { type Case, type CaseContext, chooseCaseBackend, describeFaults } from './case.ts'
 import type { MatrixEntry } from './config.ts'
 
 /** Creates one case for each combination of an entry's values. @throws UsageError for an impossible case */
@@ -25,12 +26,11 @@ export const makeEntryCases = async (
   const cases: Case[] = []
   for (const planFile of entry.plan?.map(resolvePath) ?? [undefined])
     for (const parameters of listCombinations(entry)) {
-      const isOfMachine = planFile !== undefined && readFinding(planFile)?.machine !== undefined
-      const asked = parameters.cluster ?? (isOfMachine ? 'vm' : undefined)
-      const cluster = await chooseCaseCluster(system, asked, false, context)
+      const demand = listDemands(system, parameters)
+      const backend = await chooseCaseBackend(demand, parameters.backend, false, context)
       const first = makeRequest({
         system,
-        cluster,
+        backend,
         parameters,
         options,
         planFile,
@@ -40,6 +40,7 @@ export const makeEntryCases = async (
       for (const seed of listSeeds(entry, first.seed)) {
         const request = { ...first, seed }
         const run = planRun(request, system.catalog)
+        requireAccepted(toDemand(run, system), backend)
         cases.push({
           name: nameCase(request, entry, run),
           place,
@@ -68,7 +69,7 @@ const listSeeds = ({ seeds = 1 }: MatrixEntry, first: number): readonly number[]
 /** Names a case by the parameters in which the cases of its entry differ. */
 const nameCase = (request: RunRequest, entry: MatrixEntry, run: RunRecord): string => {
   const { system, workload, nodes, template, planFile, faults = [], seed } = request
-  const named = ['workload', 'template', 'faults', 'cluster', 'nodes', 'expect', 'seed']
+  const named = ['workload', 'template', 'faults', 'backend', 'nodes', 'expect', 'seed']
   const listed = parameterNames.flatMap((name) => {
     const values = name === 'seed' ? [] : (entry[toConfigName(name)] ?? [])
     return named.includes(name) || values.length < 2
@@ -86,7 +87,7 @@ const nameCase = (request: RunRequest, entry: MatrixEntry, run: RunRecord): stri
       ([name, value]) =>
         `${name}=${hasReference(run.options[name] ?? '') ? run.options[name] : value}`,
     ),
-    entry.cluster === undefined ? '' : request.cluster,
+    entry.backend === undefined ? '' : request.backend,
     `seed ${seed}`,
   ]
   return parts.filter((part) => part !== '').join(' ')

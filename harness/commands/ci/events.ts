@@ -1,6 +1,8 @@
 /** Reports the events of a CI run while it runs: as JSON lines for programs, and as text for users. */
+
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { backendTraits } from '../../../results/backends.ts'
 import { formatCaseLine } from '../../../results/ci/console.ts'
 import { type CaseRecord, type CiRecord, ciFiles } from '../../../results/ci/record.ts'
 import type { Outcome, Reason } from '../../../results/outcome.ts'
@@ -20,7 +22,7 @@ export type CiEvent =
   | {
       readonly event: 'case-begin'
       readonly name: string
-      readonly cluster: CaseRecord['cluster']
+      readonly backend: CaseRecord['backend']
       readonly command: string
     }
   /** The case is retried after an infrastructure failure. */
@@ -86,7 +88,7 @@ const describeEvent = (event: CiEvent): string | undefined => {
         : `${event.cases} of ${event.matrix} cases`
     case 'case-begin':
       // Do not announce simulated runs: they end before a user could read the line.
-      return event.cluster === 'sim' ? undefined : `starts     ${event.name}`
+      return backendTraits[event.backend].isInMemory ? undefined : `starts     ${event.name}`
     case 'retry':
       return `retry      ${event.name}: ${event.reason}`
     case 'again':

@@ -1,10 +1,11 @@
 /** Runs a matrix of cases and creates its record. */
+
 import { hostname } from 'node:os'
 import { type CiRecord, countByResult, listConclusions } from '../../../results/ci/record.ts'
 import { defined } from '../../../results/defined.ts'
 import { exitCodeOf, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
-import { computeDigest } from '../../backends/lockstep/servers/cache.ts'
 import { wallTime } from '../../base/clock.ts'
+import { computeDigest } from '../../base/digest.ts'
 import { version } from '../../base/version.ts'
 import type { Executor } from '../../executor/executor.ts'
 import type { Progress } from '../../run/progress.ts'

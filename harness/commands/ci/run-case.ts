@@ -3,16 +3,15 @@
  * reproduce it.
  */
 
-import { listChangedInputs } from '../../backends/vm/machine.ts'
+import { backends } from '../../backends/index.ts'
 import type { Executor, Job, RunResult } from '../../executor/executor.ts'
 import { measureReproduction, withSeeds } from '../../executor/reproduction.ts'
-import { backends } from '../../run/backends.ts'
 import { hasSeededBug } from '../../search/minimize/finding.ts'
 import type { Case } from './case.ts'
 import { concludeCase } from './case-record.ts'
 
-/** Number of seeds to try for a finding, including its own. In the virtual machine each run takes 15 s or more. */
-const SEEDS = { inMemory: 48, machine: 8, lockstep: 8 }
+/** Number of seeds to try for a finding, including its own. */
+const SEEDS = { inMemory: 48, deterministic: 8 }
 
 export const runCase = async (
   one: Case,
@@ -20,7 +19,7 @@ export const runCase = async (
   signal: AbortSignal,
 ): Promise<RunResult> => {
   const { run, finding } = one
-  const job: Job = { spec: run, keep: 'unless-valid', command: run.command }
+  const job: Job = { spec: run, isPlanned: true, keep: 'unless-valid', command: run.command }
   const own = await executor.run(job, signal)
   if (finding === undefined) return own
   // A seeded bug must show its anomalies and no others. In a correct build, any violation counts.
@@ -31,7 +30,7 @@ export const runCase = async (
   const seeds: number[] = []
   await measureReproduction({
     executor,
-    jobs: withSeeds({ spec: run, keep: 'never' }, countSeeds(one, own) - 1, 1),
+    jobs: withSeeds({ spec: run, keep: 'never' }, countSeeds(one) - 1, 1),
     isEnough: () => seeds.length > 0,
     onResult: (result, { spec }) => void (isShown(result) && seeds.push(spec.seed)),
     signal,
@@ -40,14 +39,9 @@ export const runCase = async (
   return executor.run({ spec: { ...run, seed: Math.min(...seeds) }, keep: 'unless-valid' }, signal)
 }
 
-/**
- * Returns how many seeds to try for a finding. The virtual machine is deterministic, so it gets only one seed unless its
- * inputs have changed.
- */
-const countSeeds = ({ run, finding }: Case, own: RunResult): number => {
-  if (backends[run.cluster].isInMemory) return SEEDS.inMemory
-  // Any change to the program moves its schedule, and a run is cheap.
-  if (run.cluster === 'lockstep') return SEEDS.lockstep
-  const changed = listChangedInputs(finding?.machine?.inputs, own.run?.machine?.inputs)
-  return changed.length > 0 ? SEEDS.machine : 1
+/** On a deterministic backend, any change to the code moves the schedule of a seed. In real time, one run must do. */
+const countSeeds = ({ run }: Case): number => {
+  const { isInMemory, isDeterministic } = backends[run.backend]
+  if (isInMemory) return SEEDS.inMemory
+  return isDeterministic ? SEEDS.deterministic : 1
 }

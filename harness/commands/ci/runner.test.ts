@@ -20,7 +20,7 @@ const run = async (
     cases,
     config: { retries: 2, again: 3 },
     executor: {
-      backlog: (cluster) => (cluster === 'sim' ? 2 : 1),
+      backlog: (backend) => (backend === 'sim' ? 2 : 1),
       run: async (job) => {
         jobs.push(job)
         const result =
@@ -93,7 +93,7 @@ describe('a violation', () => {
   })
 
   test('is repeated with the following seeds in a simulation, because its own seed would repeat the identical run', async () => {
-    const { jobs } = await run([makeCase('a', { cluster: 'sim' })], () => makeResult('violation'))
+    const { jobs } = await run([makeCase('a', { backend: 'sim' })], () => makeResult('violation'))
     expect(jobs.map(({ spec }) => spec.seed)).toEqual([7, 8, 9, 10])
   })
 
@@ -109,7 +109,7 @@ describe('a violation', () => {
 
 describe('a finding of a fixed bug', () => {
   const finding = { options: {}, violates: { anomaly: 'stale-read' } } as FindingPlan
-  const simulated = [makeCase('a', { cluster: 'sim' }, { finding })]
+  const simulated = [makeCase('a', { backend: 'sim' }, { finding })]
 
   test('is reported as "no longer reproduces" if its run is valid', async () => {
     const { records } = await run(simulated, () => makeResult('valid'))
@@ -148,7 +148,7 @@ describe('the time budget', () => {
         await new Promise((resolve) => timeBudget.end.addEventListener('abort', resolve))
         return result
       }
-      const quick = makeCase('a', { cluster: 'sim', timeLimitS: 0 })
+      const quick = makeCase('a', { backend: 'sim', timeLimitS: 0 })
       timeBudget.recordDuration(quick, 1)
       return (await run([quick], slowly, { timeBudget, signal })).records
     }
@@ -185,14 +185,14 @@ test('an interrupt stops running cases and starts no more', async () => {
 test('simulations and containers never run at the same time, and keep their order', async () => {
   const now = { docker: 0, sim: 0 }
   const most = { docker: 0, sim: 0, both: 0 }
-  const clusters = ['sim', 'sim', 'sim', 'docker', 'docker', 'sim'] as const
-  const cases = clusters.map((cluster, seed) => makeCase(`${seed}`, { cluster, seed }))
+  const backends = ['sim', 'sim', 'sim', 'docker', 'docker', 'sim'] as const
+  const cases = backends.map((backend, seed) => makeCase(`${seed}`, { backend, seed }))
   const { jobs } = await run(cases, async ({ spec }) => {
-    const cluster = spec.cluster as keyof typeof now
-    most[cluster] = Math.max(most[cluster], ++now[cluster])
+    const backend = spec.backend as keyof typeof now
+    most[backend] = Math.max(most[backend], ++now[backend])
     most.both = Math.max(most.both, Math.min(now.docker, now.sim))
     await new Promise((resolve) => setTimeout(resolve, 5))
-    now[cluster]--
+    now[backend]--
     return makeResult('valid')
   })
   expect(most).toEqual({ docker: 1, sim: 2, both: 0 })

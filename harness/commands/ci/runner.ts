@@ -46,7 +46,7 @@ const inBatches = async (
   for (const batch of groupByCluster(all)) {
     let next = 0
     await runConcurrently(
-      () => executor.backlog(batch[0]!.one.run.cluster),
+      () => executor.backlog(batch[0]!.one.run.backend),
       () => (next < batch.length ? step(batch[next++]!) : undefined),
     )
   }
@@ -60,7 +60,7 @@ const groupByCluster = (all: readonly Attempts[]): readonly (readonly Attempts[]
   const batches: Attempts[][] = []
   for (const one of all) {
     const last = batches.at(-1)
-    if (last?.[0]?.one.run.cluster === one.one.run.cluster) last.push(one)
+    if (last?.[0]?.one.run.backend === one.one.run.backend) last.push(one)
     else batches.push([one])
   }
   return batches
@@ -115,8 +115,8 @@ class Attempts {
   private async runWithRetries(): Promise<CaseRecord> {
     const { one } = this
     const { executor, timeBudget, emit, folder, signal } = this.running
-    const { cluster, command } = one.run
-    emit({ event: 'case-begin', name: one.name, cluster, command })
+    const { backend, command } = one.run
+    emit({ event: 'case-begin', name: one.name, backend, command })
     const retried: string[] = []
     let tookMs = 0
     let result: RunResult

@@ -16,7 +16,7 @@ const matrix: readonly Case[] = ['register', 'set'].flatMap((workload) =>
 const budget = {
   seed: 1,
   budgetMs: 400_000,
-  concurrency: (cluster: string) => (cluster === 'sim' ? 2 : 1),
+  concurrency: (backend: string) => (backend === 'sim' ? 2 : 1),
 }
 const valuesOf = (cases: readonly Case[], name: 'workload' | 'faults') =>
   new Set(cases.map((one) => (name === 'faults' ? one.faults : one.run.workload))).size
@@ -43,13 +43,13 @@ test('the same seed gives the same sample, and another seed a different one', ()
 test('findings come first, then simulations, then containers that fit into the budget', () => {
   const finding = makeCase('finding', {}, { finding: {} as FindingPlan })
   const simulated = matrix.map(
-    (one, nth): Case => ({ ...one, run: { ...one.run, cluster: nth % 2 ? 'sim' : 'docker' } }),
+    (one, nth): Case => ({ ...one, run: { ...one.run, backend: nth % 2 ? 'sim' : 'docker' } }),
   )
   const [first, ...rest] = sampleCases([...simulated, finding], budget)
   expect(first).toBe(finding)
   const changes = rest.filter(
-    ({ run }, nth) => nth > 0 && run.cluster !== rest[nth - 1]!.run.cluster,
+    ({ run }, nth) => nth > 0 && run.backend !== rest[nth - 1]!.run.backend,
   )
   expect(changes.length).toBe(3)
-  expect(rest.findIndex(({ run }) => run.cluster === 'docker')).toBeLessThan(10)
+  expect(rest.findIndex(({ run }) => run.backend === 'docker')).toBeLessThan(10)
 })

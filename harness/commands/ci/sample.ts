@@ -2,16 +2,16 @@
  * Orders cases for a budget that may not cover all of them. Any prefix of this order is a sample of the whole matrix,
  * and each seed gives another sample.
  */
-import type { ClusterName } from '../../../results/run-parameters.ts'
+import type { BackendName } from '../../../results/backends.ts'
+import { backends, estimateMs } from '../../backends/index.ts'
 import { random } from '../../base/random.ts'
-import { estimateMs } from '../../run/backends.ts'
 import type { Case } from './case.ts'
 
 export interface SampleOptions {
   readonly seed: number
   readonly budgetMs: number
   /** Number of parallel cases. */
-  readonly concurrency: (cluster: ClusterName) => number
+  readonly concurrency: (backend: BackendName) => number
 }
 
 /**
@@ -28,7 +28,7 @@ export const sampleCases = (
       .fork('sample')
       .shuffle(cases.filter(({ finding }) => finding === undefined)),
   )
-  const costMs = ({ run }: Case): number => estimateMs(run) / concurrency(run.cluster)
+  const costMs = ({ run }: Case): number => estimateMs(run) / concurrency(run.backend)
   let leftMs = budgetMs - findings.reduce((sum, one) => sum + costMs(one), 0)
   const end = others.findIndex((one) => {
     leftMs -= costMs(one)
@@ -43,12 +43,12 @@ export const sampleCases = (
 }
 
 const simulationsFirst = (cases: readonly Case[]): readonly Case[] => [
-  ...cases.filter(({ run }) => run.cluster === 'sim'),
-  ...cases.filter(({ run }) => run.cluster !== 'sim'),
+  ...cases.filter(({ run }) => backends[run.backend].isInMemory),
+  ...cases.filter(({ run }) => !backends[run.backend].isInMemory),
 ]
 
 /**
- * Orders cases so that a short prefix covers many different traits: entry, system, workload, faults, size and cluster.
+ * Orders cases so that a short prefix covers many different traits: entry, system, workload, faults, size and backend.
  *
  * Cases with equal traits, such as the seeds of one test, form a combination. Each round takes one case from every
  * combination. Within a round the choice is greedy: the next case is the one whose traits have been chosen least often.
@@ -86,5 +86,5 @@ const traitsOf = ({ place, faults, run }: Case): readonly string[] => [
   `workload ${run.workload}`,
   `faults ${faults}`,
   `nodes ${run.nodes}`,
-  `cluster ${run.cluster}`,
+  `backend ${run.backend}`,
 ]

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { estimateMs as estimateRunMs } from '../../run/backends.ts'
+import { estimateMs as estimateRunMs } from '../../backends/index.ts'
 import type { Case } from './case.ts'
 import { parseShard, selectShard } from './shard.ts'
 import { makeCase } from './testing/cases.ts'
@@ -11,7 +11,7 @@ const anyCases = fc
   .array(
     fc.record({
       timeLimitS: fc.integer({ min: 1, max: 600 }),
-      cluster: fc.constantFrom('docker', 'sim'),
+      backend: fc.constantFrom('docker', 'sim'),
     }),
     {
       minLength: 1,
@@ -19,7 +19,7 @@ const anyCases = fc
     },
   )
   .map((some) =>
-    some.map(({ timeLimitS, cluster }, nth) => makeCase(`${nth}`, { cluster, timeLimitS })),
+    some.map(({ timeLimitS, backend }, nth) => makeCase(`${nth}`, { backend, timeLimitS })),
   )
 
 const estimateMs = ({ run }: Case): number => estimateRunMs(run)

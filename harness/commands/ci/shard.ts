@@ -10,8 +10,8 @@
  * Costs O(n log n + n × shards) for n cases. By the estimates, no shard takes longer than 4/3 of the optimum (Graham 1969).
  */
 import type { CiRecord } from '../../../results/ci/record.ts'
+import { estimateMs } from '../../backends/index.ts'
 import { UsageError } from '../../base/errors.ts'
-import { estimateMs } from '../../run/backends.ts'
 import type { Case } from './case.ts'
 
 export type Shard = NonNullable<CiRecord['shard']>

@@ -2,16 +2,16 @@
  * The time budget of a CI run: a case starts only if it will probably finish in time, so that reports are written
  * before the CI service stops the job. Estimates improve with the duration of finished cases.
  */
-import type { ClusterName } from '../../../results/run-parameters.ts'
+import type { BackendName } from '../../../results/backends.ts'
+import { estimateMs } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { Interrupted } from '../../base/errors.ts'
-import { estimateMs } from '../../run/backends.ts'
 import type { Case } from './case.ts'
 
 export class TimeBudget {
   private readonly begun = monotonicMs()
   /** Actual and estimated duration of finished cases, by kind of cluster. */
-  private readonly seen = new Map<ClusterName, { took: number; estimated: number }>()
+  private readonly seen = new Map<BackendName, { took: number; estimated: number }>()
   private readonly over = new AbortController()
   private requiredCasesMs: number | undefined
   private readonly timer: NodeJS.Timeout | undefined
@@ -38,10 +38,10 @@ export class TimeBudget {
   }
 
   /** The estimated budget that would also cover the cases that were left out. */
-  neededMs(left: readonly Case[], concurrency: (cluster: ClusterName) => number): number {
+  neededMs(left: readonly Case[], concurrency: (backend: BackendName) => number): number {
     const played = this.requiredCasesMs ?? this.tookMs()
     return left.reduce(
-      (sum, one) => sum + this.expectedMs(one) / concurrency(one.run.cluster),
+      (sum, one) => sum + this.expectedMs(one) / concurrency(one.run.backend),
       played,
     )
   }
@@ -54,14 +54,14 @@ export class TimeBudget {
   }
 
   private expectedMs(one: Case): number {
-    const { took, estimated } = this.seen.get(one.run.cluster) ?? { took: 0, estimated: 0 }
+    const { took, estimated } = this.seen.get(one.run.backend) ?? { took: 0, estimated: 0 }
     return estimateMs(one.run) * (estimated === 0 ? 1 : took / estimated)
   }
 
   /** Improves estimates with the duration of a finished case, ms. */
   recordDuration(one: Case, tookMs: number): void {
-    const { took, estimated } = this.seen.get(one.run.cluster) ?? { took: 0, estimated: 0 }
-    this.seen.set(one.run.cluster, {
+    const { took, estimated } = this.seen.get(one.run.backend) ?? { took: 0, estimated: 0 }
+    this.seen.set(one.run.backend, {
       took: took + tookMs,
       estimated: estimated + estimateMs(one.run),
     })

@@ -41,7 +41,7 @@ afterAll(async () => {
 })
 
 test('shows workers, findings and coverage live, and links the dashboard of the queue', async () => {
-  await queue.startWorker('<b>one</b>', { cwd }, '--cluster', 'sim', '--jobs', '1')
+  await queue.startWorker('<b>one</b>', { cwd }, '--backend', 'sim', '--jobs', '1')
   await server.awaitText(/token=\S+\n/)
   const url = new URL(/http\S+/.exec(server.printed())![0])
   expect((await fetch(`${url.origin}/queue/api/queues`)).status).toBe(401)

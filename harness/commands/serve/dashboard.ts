@@ -4,12 +4,12 @@ import type { RequestListener } from 'node:http'
 import { createBullBoard } from '@bull-board/api'
 import { BullMQAdapter } from '@bull-board/api/bullMQAdapter'
 import { ExpressAdapter } from '@bull-board/express'
+import { backends } from '../../backends/index.ts'
 import { succeeds } from '../../base/promises.ts'
 import { reportOnce } from '../../executor/queue/entries.ts'
 import { nameQueue } from '../../executor/queue/protocol.ts'
 import { connect, openQueue, openSessionRegistry } from '../../executor/queue/redis.ts'
 import { readSigner } from '../../executor/queue/signer.ts'
-import { backends } from '../../run/backends.ts'
 
 const PATH = '/queue'
 
@@ -34,13 +34,13 @@ export const openDashboard = async (address: string, warn: (line: string) => voi
       ({ state }) => state !== 'ended',
     )
     const current = new Set<string>()
-    for (const { id, title, clusters } of sessions)
-      for (const cluster of clusters) {
-        const name = nameQueue(id, cluster)
+    for (const { id, title, backends: names } of sessions)
+      for (const backend of names) {
+        const name = nameQueue(id, backend)
         current.add(name)
         if (shown.has(name)) continue
-        shown.set(name, openQueue(redis, id, cluster))
-        const displayName = `${title}: ${backends[cluster].label}`
+        shown.set(name, openQueue(redis, id, backend))
+        const displayName = `${title}: ${backends[backend].label}`
         addQueue(new BullMQAdapter(shown.get(name)!, { readOnlyMode: true, displayName }))
       }
     for (const [name, queue] of shown)

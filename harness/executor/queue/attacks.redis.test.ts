@@ -40,7 +40,7 @@ const listMarks = () => readdirSync(cwd).filter((name) => name.startsWith('ran-'
 
 const makeJob = (fields: object, more: Partial<Job> = {}): Job => {
   const load = { workload: 'echo', nodes: 1, seed: 1, timeLimitS: 1, concurrency: 1, rate: 1 }
-  const spec = { ...load, system: 'x', cluster: 'sim', options: {}, schedule: { episodes: [] } }
+  const spec = { ...load, system: 'x', backend: 'sim', options: {}, schedule: { episodes: [] } }
   const faults = {
     faults: [],
     lenientFaults: false,
@@ -53,7 +53,7 @@ const makeJob = (fields: object, more: Partial<Job> = {}): Job => {
 
 /** Builds a malicious job that starts a program. The tests put it into the queue for simulations. */
 const programJob = (program: string): Job =>
-  makeJob({ cluster: 'programs', userSystem: { program, workload: 'echo', name: 'x' } })
+  makeJob({ backend: 'programs', userSystem: { program, workload: 'echo', name: 'x' } })
 const markingJob = (mark: string): Job => programJob(`touch ran-${mark}`)
 
 /** Builds a fresh session entry, as a coordinator would. */
@@ -65,7 +65,7 @@ const describeSession = async (id: string, more: Partial<Session> = {}): Promise
     title: id,
     schism: worker.schism,
     files: {},
-    clusters: ['sim'],
+    backends: ['sim'],
     store: cwd,
     state: 'running',
     excluded: {},
@@ -99,7 +99,7 @@ const openSession = async (id: string, more: Partial<Session> = {}) => {
 }
 
 test('a worker ignores jobs and sessions that are unsigned, tampered with, copied or replayed', async () => {
-  const worker = await queue.startWorker('w', { cwd }, '--cluster=sim', '--jobs=1', '--allow-code')
+  const worker = await queue.startWorker('w', { cwd }, '--backend=sim', '--jobs=1', '--allow-code')
   const put = async (id: string, value: Buffer | string) => {
     await redis.set(`schism:sessions:${id}`, value)
     await redis.sadd('schism:sessions', id)
@@ -135,7 +135,7 @@ test('a worker ignores jobs and sessions that are unsigned, tampered with, copie
 })
 
 test('without --allow-code, a worker runs no program, file or image, even if the job is signed', async () => {
-  await queue.startWorker('w', { cwd }, '--cluster=sim', '--jobs=1')
+  await queue.startWorker('w', { cwd }, '--backend=sim', '--jobs=1')
   writeFileSync(join(cwd, 'mark.mjs'), '(await import("node:fs")).writeFileSync("ran-file", "")')
   const { run } = await openSession('s')
   const jobs = [
@@ -144,7 +144,7 @@ test('without --allow-code, a worker runs no program, file or image, even if the
     makeJob({ system: './mark.mjs' }),
     makeJob({ system: 'raft', workloadFile: './mark.mjs' }),
     makeJob({ system: 'raft' }, { commit: { hash: 'HEAD', build: 'touch ran-build' } }),
-    makeJob({ ...markingJob('supervised').spec, cluster: 'lockstep' }),
+    makeJob({ ...markingJob('supervised').spec, backend: 'lockstep' }),
     makeJob({ system: 'etcd', image: 'of-a-stranger' }),
     makeJob({ system: 'postgres', workload: 'commands' }),
   ]
@@ -182,7 +182,7 @@ test('malformed entries and forged results neither stop a hunt nor change what i
   await redis.rpush(keyOf(3), 'x')
   await redis.set(`schism:${id}-sim:run-4`, 'no hash')
   await redis.xadd(`schism:${id}-sim:events`, '*', 'event', 'completed', 'returnvalue', '{')
-  const worker = await queue.startWorker('w', { cwd }, '--cluster=sim', '--jobs=1')
+  const worker = await queue.startWorker('w', { cwd }, '--backend=sim', '--jobs=1')
 
   const { exitCode, stdout, stderr } = await hunting
   expect(exitCode, stderr).toBe(0)
@@ -205,7 +205,7 @@ test('a missing or short secret, or programs without --allow-code, cause a one-l
       /^254 schism: SCHISM_QUEUE_SECRET: not set, expected .*$/,
     )
   expect(await ask('abc', 'worker')).toMatch(/^254 schism: SCHISM_QUEUE_SECRET: too short, .*$/)
-  expect(await ask('', 'worker', '--cluster=programs')).toBe(
-    '254 schism: --cluster programs: expected --allow-code, too',
+  expect(await ask('', 'worker', '--backend=programs')).toBe(
+    '254 schism: --backend programs: expected --allow-code, too',
   )
 })

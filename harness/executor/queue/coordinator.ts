@@ -6,15 +6,15 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { QueueEvents } from 'bullmq'
 import type { Redis } from 'ioredis'
+import type { BackendName } from '../../../results/backends.ts'
 import type { WorkerState } from '../../../results/campaign.ts'
 import { defined } from '../../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
-import type { ClusterName } from '../../../results/run-parameters.ts'
+import { backends } from '../../backends/index.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { succeeds } from '../../base/promises.ts'
 import { withReasons } from '../../judge/record.ts'
-import { backends } from '../../run/backends.ts'
 import {
   type Executor,
   type ExecutorOptions,
@@ -57,7 +57,7 @@ export interface CoordinatorOptions extends ExecutorOptions {
   readonly inputs: RunInputs
   readonly needsPermission: boolean
   readonly hasServers: boolean
-  readonly clusters: readonly ClusterName[]
+  readonly backends: readonly BackendName[]
   /** Shows progress. */
   readonly printLine: (line: string) => void
   /** Prints a warning, even with `--quiet`. */
@@ -92,7 +92,7 @@ export class Coordinator implements Executor {
   private workers: readonly Heartbeat[] = []
   readonly id = randomBytes(6).toString('hex')
   private state: Session['state'] = 'running'
-  private readonly queues = new Map<ClusterName, ReturnType<typeof openQueue>>()
+  private readonly queues = new Map<BackendName, ReturnType<typeof openQueue>>()
   private readonly listeners: { close(): Promise<void> }[] = []
   private readonly open = new Map<string, OpenJob>()
   private readonly failures = new WorkerFailures()
@@ -113,9 +113,9 @@ export class Coordinator implements Executor {
       signer: options.signer,
       report: reportOnce(options.warn),
     }
-    for (const cluster of options.clusters) {
-      this.queues.set(cluster, openQueue(options.redis, this.id, cluster))
-      const listener = new QueueEvents(nameQueue(this.id, cluster), {
+    for (const backend of options.backends) {
+      this.queues.set(backend, openQueue(options.redis, this.id, backend))
+      const listener = new QueueEvents(nameQueue(this.id, backend), {
         ...makeBlockingConnectionOptions(options.address),
         lastEventId: '0',
       })
@@ -138,34 +138,34 @@ export class Coordinator implements Executor {
   }
 
   /** The workers that take runs of this kind. */
-  workersFor(cluster: ClusterName): readonly Heartbeat[] {
+  workersFor(backend: BackendName): readonly Heartbeat[] {
     return this.workers.filter(
-      ({ sessions, capacity }) => sessions[this.id] === JOINED && cluster in capacity,
+      ({ sessions, capacity }) => sessions[this.id] === JOINED && backend in capacity,
     )
   }
 
   /** How many runs the workers can execute concurrently; 1 if there are no workers. */
-  concurrency(cluster: ClusterName): number {
-    return this.workersFor(cluster).reduce((sum, one) => sum + one.capacity[cluster]!, 0) || 1
+  concurrency(backend: BackendName): number {
+    return this.workersFor(backend).reduce((sum, one) => sum + one.capacity[backend]!, 0) || 1
   }
 
   /** How many jobs keep all workers busy. Simulations are so short that the next one must be waiting already. */
-  backlog(cluster: ClusterName): number {
-    return (backends[cluster].isInMemory ? 2 : 1) * this.concurrency(cluster)
+  backlog(backend: BackendName): number {
+    return (backends[backend].isInMemory ? 2 : 1) * this.concurrency(backend)
   }
 
   /** Waits for a worker that takes runs of this kind, or until the signal aborts. */
-  async awaitWorker(cluster: ClusterName, signal: AbortSignal): Promise<void> {
-    while (this.workersFor(cluster).length === 0 && !signal.aborted && !this.isWithdrawing) {
-      this.reportWaiting([cluster])
+  async awaitWorker(backend: BackendName, signal: AbortSignal): Promise<void> {
+    while (this.workersFor(backend).length === 0 && !signal.aborted && !this.isWithdrawing) {
+      this.reportWaiting([backend])
       await delay(TICK_MS / 5)
     }
   }
 
-  /** Waits for a Docker worker. @returns the abilities that all Docker workers share; empty if none joined in time */
-  async awaitAbilities(signal: AbortSignal): Promise<readonly string[]> {
-    await this.awaitWorker('docker', signal)
-    const all = this.workersFor('docker').map(({ abilities }) => abilities)
+  /** Waits for a worker of a backend. @returns the abilities that all such workers share; empty if none joined in time */
+  async awaitAbilities(backend: BackendName, signal: AbortSignal): Promise<readonly string[]> {
+    await this.awaitWorker(backend, signal)
+    const all = this.workersFor(backend).map(({ abilities }) => abilities)
     return all[0]?.filter((ability) => all.every((own) => own.includes(ability))) ?? []
   }
 
@@ -185,7 +185,7 @@ export class Coordinator implements Executor {
       if (worker && error === undefined) this.failures.noteSuccess(worker)
       if (worker && error !== undefined && error.code !== 'run-timeout' && !this.isWithdrawing) {
         failures.push({ worker, reason: error.message, isCrash: error.code === 'run-lost' })
-        const workers = this.workersFor(job.spec.cluster).map(({ id }) => id)
+        const workers = this.workersFor(job.spec.backend).map(({ id }) => id)
         if (this.failures.shouldRetry(failures, workers)) continue
       }
       return this.receive(ended)
@@ -243,7 +243,7 @@ export class Coordinator implements Executor {
 
   /** Ends the session, and removes it from Redis. */
   async close(): Promise<void> {
-    const { redis, clusters } = this.options
+    const { redis, backends } = this.options
     this.stop()
     this.abandonJobs()
     this.ending.abort()
@@ -253,7 +253,7 @@ export class Coordinator implements Executor {
       Promise.all([
         ...this.listeners.map((listener) => listener.close()),
         ...[...this.queues.values()].map((queue) => queue.close()),
-        this.announce().then(() => removeQueues(redis, this.id, clusters)),
+        this.announce().then(() => removeQueues(redis, this.id, backends)),
       ]),
     )
   }
@@ -265,7 +265,7 @@ export class Coordinator implements Executor {
 
   /** Adds a job to its queue. This is idempotent, because BullMQ ignores a job whose id already exists. */
   private add({ id, job }: OpenJob) {
-    const queue = this.queues.get(job.spec.cluster)!
+    const queue = this.queues.get(job.spec.backend)!
     const options = { jobId: id, removeOnComplete: KEPT_JOBS, removeOnFail: KEPT_JOBS }
     return queue.add(describeJob(job), signJob(this.options.signer, queue.name, id, job), options)
   }
@@ -285,7 +285,7 @@ export class Coordinator implements Executor {
 
   /** Polls the state of a job, because its events may have been lost. */
   private async check(open: OpenJob): Promise<void> {
-    const queue = this.queues.get(open.job.spec.cluster)!
+    const queue = this.queues.get(open.job.spec.backend)!
     const state = await queue.getJobState(open.id)
     await this.collect(open.id)
     if (!this.open.has(open.id)) return
@@ -315,12 +315,12 @@ export class Coordinator implements Executor {
   }
 
   private announce(): Promise<void> {
-    const { title, inputs, clusters, store, needsPermission, hasServers } = this.options
+    const { title, inputs, backends, store, needsPermission, hasServers } = this.options
     return openSessionRegistry(this.channel).publish({
       ...inputs,
       id: this.id,
       title,
-      clusters,
+      backends,
       store,
       needsPermission,
       hasServers,
@@ -334,12 +334,12 @@ export class Coordinator implements Executor {
   }
 
   private async keepTicking(): Promise<void> {
-    const { warn, clusters } = this.options
+    const { warn, backends } = this.options
     const { signal } = this.ending
     const tick = async (nth: number): Promise<void> => {
       this.noteWorkers(await openWorkerRegistry(this.channel).list())
       await this.announce()
-      if (nth % TICKS_PER_SWEEP === 1) await registerQueues(this.channel, { id: this.id, clusters })
+      if (nth % TICKS_PER_SWEEP === 1) await registerQueues(this.channel, { id: this.id, backends })
       if (this.isWithdrawing || nth % TICKS_PER_CHECK === 0)
         await Promise.all([...this.open.values()].map((job) => this.check(job)))
     }
@@ -368,17 +368,17 @@ export class Coordinator implements Executor {
       if (reason === JOINED) this.say(id, `worker ${name} joined`, printLine)
       else if (reason !== undefined) this.say(id, `worker ${name} takes no runs: ${reason}`, warn)
     }
-    this.reportWaiting([...this.open.values()].map(({ job }) => job.spec.cluster))
+    this.reportWaiting([...this.open.values()].map(({ job }) => job.spec.backend))
   }
 
-  private reportWaiting(clusters: readonly ClusterName[]): void {
+  private reportWaiting(names: readonly BackendName[]): void {
     if (monotonicMs() - this.connectedMs < NO_WORKER_HINT_MS) return
     const start = `npx schism worker --queue ${this.shownAddress}${this.options.needsPermission ? ' --allow-code' : ''}`
-    for (const cluster of new Set(clusters))
-      if (this.workersFor(cluster).length > 0) this.said.delete(cluster)
+    for (const backend of new Set(names))
+      if (this.workersFor(backend).length > 0) this.said.delete(backend)
       else {
-        const line = `waiting for a worker that can run ${backends[cluster].label}: ${start}`
-        this.say(cluster, line, this.options.warn)
+        const line = `waiting for a worker that can run ${backends[backend].label}: ${start}`
+        this.say(backend, line, this.options.warn)
       }
   }
 

@@ -1,10 +1,11 @@
 /** Ensures that a worker runs exactly what its coordinator would: the same schism build and the same user files. */
+
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { execaSync } from 'execa'
 import { withForwardSlashes } from '../../../results/platform.ts'
 import type { RunSpec, SystemSpec } from '../../../results/run.ts'
-import { computeDigest } from '../../backends/lockstep/servers/cache.ts'
+import { computeDigest } from '../../base/digest.ts'
 import { explainVariable, listReferences } from '../../base/secret-references.ts'
 import { version } from '../../base/version.ts'
 

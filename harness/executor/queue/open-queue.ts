@@ -1,14 +1,11 @@
 /** Opens the queue of `--queue` for one command. Without an address, it also starts a Redis and a worker on this machine. */
 import { randomBytes } from 'node:crypto'
-import type { RunSpec, SystemSpec } from '../../../results/run.ts'
-import type { ClusterName } from '../../../results/run-parameters.ts'
+import type { BackendName } from '../../../results/backends.ts'
+import type { SystemSpec } from '../../../results/run.ts'
 import { testsProgram } from '../../../results/user-system.ts'
-import { dockerCluster } from '../../backends/docker/docker.ts'
-import { whyNoLockstep, whyNoLockstepServers } from '../../backends/lockstep/environment.ts'
-import { checkQemu } from '../../backends/vm/qemu.ts'
+import { backends, defaultConcurrency, findObstacle } from '../../backends/index.ts'
 import { EnvironmentError, UsageError } from '../../base/errors.ts'
 import { abilities } from '../../plugin/capabilities/abilities.ts'
-import { backends, defaultConcurrency } from '../../run/backends.ts'
 import { Coordinator, type CoordinatorOptions } from './coordinator.ts'
 import { listNeededVariables, listUserFiles, readInputs } from './inputs.ts'
 import { needsPermission } from './permission.ts'
@@ -17,42 +14,32 @@ import { readSigner, SECRET_VARIABLE, Signer } from './signer.ts'
 import { QueueWorker, type WorkerOptions } from './worker.ts'
 
 /**
- * Determines which backends a worker can run on this machine.
+ * Determines which backends a worker can run on this host.
  * @param jobs concurrent runs; by default one per core on deterministic backends, and one at a time on the others
  * @returns in `missing`, the reason for each unavailable backend
  */
-export const inspectMachine = async (wanted: readonly ClusterName[], jobs: number | undefined) => {
-  const needsEngine = wanted.includes('docker') || wanted.includes('vm')
-  const support = needsEngine ? await dockerCluster.support() : []
-  const noEngine = support.find(({ state }) => state === 'missing')?.says
-  const qemu = wanted.includes('vm') ? await checkQemu() : undefined
-  const noLockstep = wanted.includes('lockstep') ? await whyNoLockstep() : undefined
-  const reasons = {
-    lockstep: noLockstep && `the supervisor ${noLockstep}`,
-    docker: noEngine,
-    vm: noEngine ?? (qemu?.state === 'ok' ? undefined : qemu?.says),
+export const inspectHost = async (wanted: readonly BackendName[], jobs: number | undefined) => {
+  const capacity: Partial<Record<BackendName, number>> = {}
+  const whyOnlyPrograms: Partial<Record<BackendName, string>> = {}
+  const missing: string[] = []
+  const lacking: string[] = []
+  for (const backend of wanted.map((name) => backends[name])) {
+    const checks = await backend.probe({ hasServers: true })
+    const noServers = checks.find(({ state }) => state === 'missing')?.says
+    const obstacle = noServers && (await findObstacle(backend, { hasServers: false }))
+    lacking.push(...checks.flatMap(({ name, state }) => (state === 'ok' ? [] : [name])))
+    if (obstacle) missing.push(`cannot run ${backend.label}: ${obstacle}`)
+    else capacity[backend.name] = jobs ?? defaultConcurrency(backend.name)
+    if (noServers && !obstacle) whyOnlyPrograms[backend.name] = noServers
   }
-  const reasonOf = (cluster: ClusterName) => reasons[cluster as keyof typeof reasons]
-  const possible = wanted.filter((cluster) => reasonOf(cluster) === undefined)
-  const missing = wanted
-    .filter((cluster) => !possible.includes(cluster))
-    .map((cluster) => `cannot run ${backends[cluster].label}: ${reasonOf(cluster)}`)
-  if (possible.length === 0) throw new EnvironmentError(missing[0]!)
-  const noServers = possible.includes('lockstep') ? await whyNoLockstepServers() : undefined
-  const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
-  const machine: Pick<WorkerOptions, 'capacity' | 'abilities' | 'whyOnlyPrograms'> = {
-    whyOnlyPrograms: noServers && `the supervisor ${noServers}; use --cluster vm`,
-    capacity: Object.fromEntries(
-      possible.map((cluster) => [cluster, jobs ?? defaultConcurrency(cluster)]),
-    ),
+  if (missing.length === wanted.length) throw new EnvironmentError(missing[0]!)
+  const host: Pick<WorkerOptions, 'capacity' | 'abilities' | 'whyOnlyPrograms'> = {
+    capacity,
+    whyOnlyPrograms,
     abilities: Object.keys(abilities).filter((ability) => !lacking.includes(ability)),
   }
-  return { machine, missing }
+  return { host, missing }
 }
-
-/** A run whose backend is not chosen yet may end up on virtual time. */
-const mayRunServersInLockstep = (run: SystemSpec & Partial<RunSpec>): boolean =>
-  (run.cluster ?? 'lockstep') === 'lockstep' && !testsProgram(run)
 
 export interface QueueRequest
   extends Omit<
@@ -73,11 +60,11 @@ export const withQueue = async <T>(
   request: QueueRequest,
   use: (coordinator: Coordinator) => Promise<T>,
 ): Promise<T> => {
-  if (request.clusters.includes('hosts'))
+  if (request.backends.some((name) => backends[name].isExternal))
     throw new UsageError(
       '--queue: cannot be combined with --hosts, because runs would disturb each other',
     )
-  const hasServers = request.runs.some(mayRunServersInLockstep)
+  const hasServers = request.runs.some((run) => !testsProgram(run))
   const undo: (() => unknown)[] = []
   try {
     const local = request.address === '' && (await startLocalRedis(randomBytes(12).toString('hex')))
@@ -89,9 +76,10 @@ export const withQueue = async <T>(
     const isPrivate = request.address === '' && !process.env[SECRET_VARIABLE]
     const signer = isPrivate ? new Signer(randomBytes(32).toString('hex')) : readSigner()
     if (local) {
-      const { machine, missing } = await inspectMachine(request.clusters, request.jobs)
+      const { host, missing } = await inspectHost(request.backends, request.jobs)
       if (missing.length > 0) throw new EnvironmentError(missing[0]!)
-      if (hasServers && machine.whyOnlyPrograms) throw new EnvironmentError(machine.whyOnlyPrograms)
+      const [noServers] = Object.values(host.whyOnlyPrograms ?? {})
+      if (hasServers && noServers !== undefined) throw new EnvironmentError(noServers)
       const ending = new AbortController()
       // The local worker may run user code, because the same command supplied that code.
       const more = {
@@ -102,7 +90,7 @@ export const withQueue = async <T>(
         printLine: () => {},
         signal: ending.signal,
       }
-      const working = new QueueWorker({ ...machine, ...more }).work()
+      const working = new QueueWorker({ ...host, ...more }).work()
       undo.push(
         () => working,
         () => ending.abort(),
@@ -128,7 +116,7 @@ export const withQueue = async <T>(
     })
     undo.push(() => coordinator.close())
     // Wait briefly for workers to join, because the order of CI cases depends on the number of workers.
-    await coordinator.awaitWorker(request.clusters[0] ?? 'sim', AbortSignal.timeout(GREETING_MS))
+    await coordinator.awaitWorker(request.backends[0] ?? 'sim', AbortSignal.timeout(GREETING_MS))
     return await use(coordinator)
   } finally {
     for (const step of undo.toReversed()) await step()

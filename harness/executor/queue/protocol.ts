@@ -5,9 +5,9 @@
  * signed (`signer.ts`). The schemas validate only the fields that the queue itself reads.
  */
 import { z } from 'zod'
+import { type BackendName, backendNames } from '../../../results/backends.ts'
 import { type WorkerState, workerState } from '../../../results/campaign.ts'
 import { outcomes } from '../../../results/outcome.ts'
-import { type ClusterName, clusterNames } from '../../../results/run-parameters.ts'
 import type { RunResult } from '../executor.ts'
 import type { RunInputs } from './inputs.ts'
 
@@ -15,7 +15,7 @@ export interface Session extends RunInputs {
   readonly id: string
   /** The coordinator's command, as shown in messages. */
   readonly title: string
-  readonly clusters: readonly ClusterName[]
+  readonly backends: readonly BackendName[]
   /** The coordinator's results folder. Workers rewrite paths in results and reports to point here. */
   readonly store: string
   /** `stopping`: workers interrupt their runs, and still send the results. */
@@ -45,7 +45,7 @@ export const sessionSchema = z.object({
   files: texts,
   commit: z.string().optional(),
   variables: z.array(z.string()).optional(),
-  clusters: z.array(z.enum(clusterNames)),
+  backends: z.array(z.enum(backendNames)),
   store: z.string(),
   state: z.enum(['running', 'stopping', 'ended']),
   excluded: texts,
@@ -60,7 +60,7 @@ export const sessionSchema = z.object({
 /** A worker's heartbeat. */
 export interface Heartbeat extends WorkerState {
   /** The number of concurrent runs for each supported backend. */
-  readonly capacity: Readonly<Partial<Record<ClusterName, number>>>
+  readonly capacity: Readonly<Partial<Record<BackendName, number>>>
   /** The fault-injection abilities of the worker's container engine. */
   readonly abilities: readonly string[]
   /** The jobs that the worker has taken, identified by their result keys (`deliveryKey`). */
@@ -85,7 +85,7 @@ export const ENTRY_TTL_MS = 15_000
 export const jobSchema = z.object({
   spec: z.object({
     system: z.string(),
-    cluster: z.enum(clusterNames),
+    backend: z.enum(backendNames),
     schedule: z.object({ episodes: z.array(z.object({ fault: z.string() })) }),
   }),
 })
@@ -118,7 +118,7 @@ export const deliverySchema = z.object({
 /** The prefix of all Redis keys. */
 export const REDIS_KEY_PREFIX = 'schism'
 
-export const nameQueue = (session: string, cluster: ClusterName): string => `${session}-${cluster}`
+export const nameQueue = (session: string, backend: BackendName): string => `${session}-${backend}`
 
 export const nameJob = (number: number): string => `run-${number}`
 export const parseJobNumber = (id: string): number => Number(id.replace('run-', ''))

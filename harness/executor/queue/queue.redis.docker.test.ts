@@ -17,7 +17,7 @@ afterAll(async () => {
 })
 
 test('a killed worker leaves no containers, and another worker repeats its run', async () => {
-  const doomed = await queue.startWorker('doomed', { cwd }, '--cluster', 'docker')
+  const doomed = await queue.startWorker('doomed', { cwd }, '--backend', 'docker')
   const options = ['--nodes', '3', '-w', 'register', '-f', 'partition', '--time-limit', '4']
   const args = ['hunt', 'etcd', ...options, '--seeds', '90210', '--json', '--queue', queue.address]
   // The coordinator needs no engine.
@@ -28,7 +28,7 @@ test('a killed worker leaves no containers, and another worker repeats its run',
   const runId = (await findRun())!.Labels['schism.run']!
   doomed.child.kill('SIGKILL')
   await expect.poll(() => listLeftovers(runId), { timeout: 120_000, interval: 500 }).toEqual([])
-  await queue.startWorker('heir', { cwd }, '--cluster', 'docker')
+  await queue.startWorker('heir', { cwd }, '--backend', 'docker')
   const { stdout, exitCode } = await hunt.child
   expect(exitCode, hunt.printed()).toBe(0)
   expect(JSON.parse(stdout).trials).toMatchObject([{ seed: 90210, outcome: 'valid' }])

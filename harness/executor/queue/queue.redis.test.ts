@@ -27,7 +27,7 @@ const makeFolder = (name: string): string => {
   return join(cwd, name)
 }
 const here = { cwd, env: { TMPDIR: makeFolder('tmp') } }
-const SIM = ['--cluster', 'sim', '--jobs', '1', '--allow-code']
+const SIM = ['--backend', 'sim', '--jobs', '1', '--allow-code']
 let queue: TestQueue
 beforeAll(async () => {
   queue = await startQueue()
@@ -65,7 +65,7 @@ test('each run counts once, although a worker is killed and Redis loses everythi
 })
 
 test('ci gives the same results, files and exit code with a local queue as without one', async () => {
-  const run = { system: 'raft', workload: 'register', cluster: 'sim', timeLimit: 3, rate: 50 }
+  const run = { system: 'raft', workload: 'register', backend: 'sim', timeLimit: 3, rate: 50 }
   const runs = [run, { ...run, options: { bug: 'RA4' } }]
   writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs, again: 1 }))
   const play = async (...more: readonly string[]) => {
@@ -116,7 +116,7 @@ test('workers with a different build, a different file or a full disk are report
   for (const folder of [cwd, stale])
     cpSync(join(root, 'harness/testing/simulated-store.mjs'), join(folder, 'store.mjs'))
   appendFileSync(join(stale, 'store.mjs'), '// an older version')
-  const runs = [{ system: './store.mjs', cluster: 'sim', timeLimit: 1 }]
+  const runs = [{ system: './store.mjs', backend: 'sim', timeLimit: 1 }]
   writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs }))
   const hasDisk = !(
     await execa('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'none', full], { reject: false })
@@ -147,7 +147,7 @@ test('workers with a different build, a different file or a full disk are report
 })
 
 test('a run that times out is an error, and the next run still executes', async () => {
-  const run = { system: 'raft', workload: 'register', cluster: 'sim' }
+  const run = { system: 'raft', workload: 'register', backend: 'sim' }
   const runs = [
     { ...run, timeLimit: '24h' },
     { ...run, timeLimit: 1 },
@@ -168,12 +168,12 @@ test('a worker on which every run fails is excluded, and its runs are retried el
   for (const folder of [cwd, broken])
     writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')
   cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
-  const programs = ['--cluster', 'programs', '--allow-code']
+  const programs = ['--backend', 'programs', '--allow-code']
   await queue.startWorker('broken', { ...here, cwd: broken }, ...programs)
   await queue.startWorker('good', here, ...programs)
   const system = ['--program', 'node start.mjs', '-w', 'echo', '--nodes', '1', '--faults', 'none']
   // In real time, the good worker is busy long enough for the broken one to fail three times.
-  system.push('--cluster', 'programs')
+  system.push('--backend', 'programs')
   const options = ['--time-limit', '1', '--seeds', '1..3', '--json', '--queue', queue.address]
   const { exitCode, stdout, stderr } = await schism('hunt', ...system, ...options)
   expect(stderr).toMatch(/^schism: worker broken takes no runs: 3 runs failed there \(/)

@@ -7,7 +7,7 @@ import { Queue } from 'bullmq'
 import { execa } from 'execa'
 import { Redis } from 'ioredis'
 import type { z } from 'zod'
-import { type ClusterName, clusterNames } from '../../../results/run-parameters.ts'
+import { type BackendName, backendNames } from '../../../results/backends.ts'
 import { codedMessageOf, EnvironmentError, UsageError } from '../../base/errors.ts'
 import { findOnPath, hasSignals, processGroupOptions } from '../../base/platform.ts'
 import { succeeds } from '../../base/promises.ts'
@@ -189,10 +189,10 @@ export const openWorkerRegistry = (channel: SignedConnection) =>
 export const removeQueues = async (
   redis: Redis,
   session: string,
-  clusters: readonly ClusterName[],
+  backends: readonly BackendName[],
 ) => {
-  for (const cluster of clusters) {
-    const queue = openQueue(redis, session, cluster)
+  for (const backend of backends) {
+    const queue = openQueue(redis, session, backend)
     await queue.obliterate({ force: true }).finally(() => queue.close())
   }
   await redis.hdel(QUEUES, session)
@@ -204,21 +204,21 @@ const QUEUES = `${REDIS_KEY_PREFIX}:queues`
 /** Registers the queues of an announced session, and removes queues left behind by killed commands. */
 export const registerQueues = async (
   channel: SignedConnection,
-  { id, clusters }: Pick<Session, 'id' | 'clusters'>,
+  { id, backends }: Pick<Session, 'id' | 'backends'>,
 ) => {
   const { redis } = channel
-  await withRepair(redis, QUEUES, () => redis.hset(QUEUES, id, clusters.join()))
+  await withRepair(redis, QUEUES, () => redis.hset(QUEUES, id, backends.join()))
   for (const [session, names] of Object.entries(await redis.hgetall(QUEUES))) {
     if (await openSessionRegistry(channel).has(session)) continue
-    const known = clusterNames.filter((name) => names.split(',').includes(name))
+    const known = backendNames.filter((name) => names.split(',').includes(name))
     // If BullMQ rejects the queue's name, delete the entry anyway, so that it does not stay forever.
     await removeQueues(redis, session, known).catch(() => redis.hdel(QUEUES, session))
   }
 }
 
 /** Opens a session's BullMQ queue for one backend. Closing the queue leaves the shared connection open. */
-export const openQueue = (redis: Redis, session: string, cluster: ClusterName) =>
-  new Queue<unknown>(nameQueue(session, cluster), {
+export const openQueue = (redis: Redis, session: string, backend: BackendName) =>
+  new Queue<unknown>(nameQueue(session, backend), {
     connection: redis,
     prefix: REDIS_KEY_PREFIX,
     skipVersionCheck: true,

@@ -2,21 +2,22 @@
  * `schism worker`: joins every session whose runs it can execute, and passes the jobs to a local executor. If a worker dies,
  * its job locks expire and BullMQ hands the jobs to other workers.
  */
+
 import { randomBytes } from 'node:crypto'
 import { statfsSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Job as QueuedJob, WaitingError, Worker } from 'bullmq'
 import type { Redis } from 'ioredis'
+import type { BackendName } from '../../../results/backends.ts'
+import { backendTraits } from '../../../results/backends.ts'
 import { hasReason, INTERRUPTION } from '../../../results/outcome.ts'
-import type { ClusterName } from '../../../results/run-parameters.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { Interrupted, messageOf } from '../../base/errors.ts'
 import { succeeds } from '../../base/promises.ts'
 import { cleanTempFolders, withTempFolder } from '../../base/temp-folder.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
-import { backends } from '../../run/backends.ts'
 import { failedResult, type Job } from '../executor.ts'
 import { LocalExecutor } from '../local.ts'
 import { CoreSemaphore } from '../slots.ts'
@@ -51,7 +52,7 @@ export interface WorkerOptions extends Pick<Heartbeat, 'capacity' | 'abilities'>
   /** Whether the worker may execute the user's programs, files and images. */
   readonly allowsCode: boolean
   /** Why this machine runs only programs on virtual time, if so. */
-  readonly whyOnlyPrograms?: string | undefined
+  readonly whyOnlyPrograms?: Readonly<Partial<Record<BackendName, string>>>
   readonly name?: string | undefined
   /** Replaces the usual deadline of each run, ms. */
   readonly timeoutMs?: number | undefined
@@ -214,14 +215,13 @@ export class QueueWorker {
     const isKnown =
       monotonicMs() - (earlier?.atMs ?? -Infinity) < REFUSAL_MS || this.leaving.has(session.id)
     if (isKnown || session.state !== 'running' || this.trouble !== undefined) return
-    const lacksLockstep = session.hasServers && whyOnlyPrograms !== undefined
-    const clusters = session.clusters.filter(
-      (one) => one in capacity && !(one === 'lockstep' && lacksLockstep),
+    const backends = session.backends.filter(
+      (one) => one in capacity && !(session.hasServers && whyOnlyPrograms?.[one]),
     )
-    const refusal = this.findObstacle(session, clusters)
+    const refusal = this.findObstacle(session, backends)
     if (refusal === undefined) {
       this.refused.delete(session.id)
-      this.join(session, clusters)
+      this.join(session, backends)
       printLine(`joined ${session.title}`)
       return
     }
@@ -230,12 +230,12 @@ export class QueueWorker {
       printLine(`this worker takes no runs of ${session.title}: ${refusal}`)
   }
 
-  private findObstacle(session: Session, clusters: readonly ClusterName[]): string | undefined {
+  private findObstacle(session: Session, backends: readonly BackendName[]): string | undefined {
     if (session.needsPermission && !this.options.allowsCode) return NO_PERMISSION_MESSAGE
-    if (clusters.length === 0 && session.clusters.some((one) => one in this.options.capacity))
-      return this.options.whyOnlyPrograms
-    if (clusters.length === 0)
-      return `it cannot run ${session.clusters.map((cluster) => backends[cluster].label).join(' or ')}`
+    const offered = session.backends.find((one) => one in this.options.capacity)
+    if (backends.length === 0 && offered) return this.options.whyOnlyPrograms?.[offered]
+    if (backends.length === 0)
+      return `it cannot run ${session.backends.map((one) => backendTraits[one].label).join(' or ')}`
     try {
       return session.excluded[this.id] ?? describeInputMismatch(session)
     } catch (error) {
@@ -243,13 +243,13 @@ export class QueueWorker {
     }
   }
 
-  private join(session: Session, clusters: readonly ClusterName[]): void {
+  private join(session: Session, backends: readonly BackendName[]): void {
     const { address, capacity } = this.options
-    const consumers = clusters.map((cluster) =>
+    const consumers = backends.map((backend) =>
       new Worker<unknown>(
-        nameQueue(session.id, cluster),
+        nameQueue(session.id, backend),
         (job, token) => {
-          const count = Math.floor(this.cores / capacity[cluster]!)
+          const count = Math.floor(this.cores / capacity[backend]!)
           const work = this.slots.use(count, () => this.handleJob(one, job, token))
           one.working.add(work)
           const key = deliveryKey(session.id, job.id!)
@@ -261,7 +261,7 @@ export class QueueWorker {
         },
         {
           ...makeBlockingConnectionOptions(address),
-          concurrency: capacity[cluster]!,
+          concurrency: capacity[backend]!,
           maxStalledCount: MAX_DEATHS,
           lockDuration: LOCK_MS,
           lockRenewTime: LOCK_MS / 3,
@@ -286,14 +286,14 @@ export class QueueWorker {
   /** Interrupts a session's runs. @param how `for good` also removes its queues, in case the coordinator was killed */
   private leave(one: JoinedSession, how: 'to others' | 'for good'): void {
     const { redis, printLine } = this.options
-    const { id, title, clusters } = one.session
+    const { id, title, backends } = one.session
     const finish = async (): Promise<void> => {
       const closing = Promise.all(one.consumers.map((consumer) => succeeds(consumer.close())))
       one.interrupt.abort(new Interrupted())
       await one.executor.close()
       await waitAtMost(Promise.all([closing, Promise.allSettled(one.working)]))
       for (const consumer of one.consumers) void succeeds(consumer.disconnect())
-      if (how === 'for good') await waitAtMost(removeQueues(redis, id, clusters))
+      if (how === 'for good') await waitAtMost(removeQueues(redis, id, backends))
       printLine(`left ${title}; ${this.runs} runs so far`)
       this.leaving.delete(id)
     }
@@ -367,7 +367,7 @@ export class QueueWorker {
         result: failedResult(job, { code: 'usage', message: NO_PERMISSION_MESSAGE }),
         files: {},
       }
-    const { isInMemory } = backends[job.spec.cluster]
+    const { isInMemory } = backendTraits[job.spec.backend]
     this.running.add(job)
     if (!isInMemory) {
       this.options.printLine(`starts ${describeJob(job)}`)
@@ -376,7 +376,8 @@ export class QueueWorker {
     this.warm ??= this.createExecutor()
     const executor =
       isInMemory && !job.commit && listUserFiles(job.spec).length === 0 ? this.warm : one.executor
-    const result = await executor.run(job, one.interrupt.signal)
+    // A job from the queue is input, so this host validates and plans it, whatever the sender has done.
+    const result = await executor.run({ ...job, isPlanned: false }, one.interrupt.signal)
     this.running.delete(job)
     try {
       return collectFiles(result, this.store, one.session.store)

@@ -64,7 +64,7 @@ export interface FaultPlans {
         readonly targets: Targets
         readonly share: number
       }
-  /** Kills nodes just before their n-th write, fsync or send (only --cluster lockstep). */
+  /** Kills nodes just before their n-th write, fsync or send (only --backend lockstep). */
   readonly 'crash-at-call': {
     readonly targets: Targets
     readonly call: 'write' | 'fsync' | 'send' | 'any'
@@ -113,7 +113,7 @@ export interface FaultPlans {
     readonly count: number
     readonly force?: true
   }
-  /** Holds the thread that makes a node’s n-th system call (only --cluster lockstep). */
+  /** Holds the thread that makes a node’s n-th system call (only --backend lockstep). */
   readonly 'hold-thread': {
     readonly targets: Targets
     readonly call: 'write' | 'fsync' | 'send' | 'any'

@@ -30,7 +30,7 @@ export { type Finding, type Result, RunError } from './result.ts'
  * import assert from 'node:assert'
  * import { runTest } from 'schism/run'
  *
- * const result = await runTest({ system: 'raft', cluster: 'sim', timeLimit: '2s', rate: 50, seed: 1 })
+ * const result = await runTest({ system: 'raft', backend: 'sim', timeLimit: '2s', rate: 50, seed: 1 })
  * assert.equal(result.outcome, 'valid')
  * ```
  */
@@ -67,7 +67,7 @@ export const hunt = (options: HuntOptions): Promise<Result> => callInChildProces
  * const failed = await runTest({
  *   system: 'raft',
  *   options: { bug: 'RA4' },
- *   cluster: 'sim',
+ *   backend: 'sim',
  *   timeLimit: '2s',
  *   rate: 50,
  *   seed: 1,
@@ -94,7 +94,7 @@ export const shrink = async (run: Result | Path, options: ShrinkOptions = {}): P
  * const failed = await runTest({
  *   system: 'raft',
  *   options: { bug: 'RA4' },
- *   cluster: 'sim',
+ *   backend: 'sim',
  *   timeLimit: '2s',
  *   rate: 50,
  *   seed: 1,

@@ -91,7 +91,7 @@ export interface HuntOptions extends SystemOptions, Seeding, Minimizing {
   readonly all?: boolean | undefined
 }
 
-interface RecordedOptions extends CommonOptions, Pick<Parameters, 'cluster' | 'image'> {
+interface RecordedOptions extends CommonOptions, Pick<Parameters, 'backend' | 'image'> {
   /** Your own system, if the run used one. A stored run is untrusted, so schism does not load the code that it names. */
   readonly system?: SystemOptions['system'] | undefined
   /** The file of your own workload, if the run used one; or `commands`. */

@@ -103,12 +103,12 @@ export const parseHuntOptions = parserFor<HuntOptions>('hunt')(parameterNames, {
   all: flag,
 })
 
-export const parseShrinkOptions = parserFor<ShrinkOptions>('shrink')(['cluster', 'image'], {
+export const parseShrinkOptions = parserFor<ShrinkOptions>('shrink')(['backend', 'image'], {
   ...recorded,
   ...minimizing,
 })
 
 export const parseReplayOptions = parserFor<ReplayOptions>('replay')(
-  ['cluster', 'image', 'systemVersion', 'promise', 'expect'],
+  ['backend', 'image', 'systemVersion', 'promise', 'expect'],
   { ...recorded, runs: within(optionRanges.storedRuns), seeds: text, control: flag },
 )

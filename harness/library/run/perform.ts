@@ -80,7 +80,7 @@ const shrink: Performer = async (given, listeners, run) => {
   const settings = parseShrinkOptions(given)
   const { parameters, budget, shrink, keep } = settings
   const context = createContext(settings, listeners)
-  const recorded = await openRecorded(run, settings, { cluster: parameters.cluster }, context)
+  const recorded = await openRecorded(run, settings, { backend: parameters.backend }, context)
   const shrunk = await executeShrink(
     recorded,
     { budgetMs: budget, shrinkMs: shrink, keep },

@@ -30,7 +30,7 @@ test('an aborted run heals its fault, and rejects with the violation that it has
   const error = await runTest({
     system: 'raft',
     options: { bug: 'RA4' },
-    cluster: 'sim',
+    backend: 'sim',
     faults: ['slow'],
     nodes: 3,
     timeLimit: '1h',

@@ -73,7 +73,7 @@ const plan = (episodes: PlannedEpisode[]) =>
   planRun(
     {
       system: 'raft',
-      cluster: 'sim',
+      backend: 'sim',
       nodes: 3,
       seed: 1,
       timeLimitS: 6,
@@ -123,7 +123,7 @@ test.each([
 })
 
 test('simulated hunts aim faults, but only those that the user has named', () => {
-  const hunt = { system: 'raft', cluster: 'sim', options: {}, timeLimitS: 10 } as const
+  const hunt = { system: 'raft', backend: 'sim', options: {}, timeLimitS: 10 } as const
   const listAimed = (faults?: string[]) =>
     Array.from({ length: 60 }, (_, seed) =>
       drawRun({ ...hunt, ...(faults && { faults }) }, seed, catalog),

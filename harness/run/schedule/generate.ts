@@ -8,7 +8,6 @@ import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
 import { UsageError } from '../../base/errors.ts'
 import { random as stream } from '../../base/random.ts'
-import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Topology } from '../../plugin/topology.ts'
@@ -196,18 +195,4 @@ const namedTargets = (plan: Json): readonly string[] | undefined => {
   if (typeof plan !== 'object' || plan === null || !('targets' in plan)) return undefined
   const { targets } = plan
   return Array.isArray(targets) ? targets.map(String) : undefined
-}
-
-/** The abilities that the schedule's episodes require of the backend, by fault. */
-export const listRequiredAbilities = (
-  { episodes }: Schedule,
-  faults: ReadonlyMap<string, Fault>,
-): Readonly<Record<string, readonly Ability[]>> => {
-  const needs: Record<string, readonly Ability[]> = {}
-  for (const { fault: name, plan } of episodes) {
-    const fault = faults.get(name)!
-    const known = needs[name] ?? fault.needs
-    needs[name] = [...new Set([...known, ...(fault.needsFor?.(plan) ?? [])])]
-  }
-  return needs
 }

@@ -11,7 +11,6 @@ import {
   type FiredTrigger,
   type MessageTrigger,
   type PlannedEpisode,
-  type Schedule,
   type Trigger,
 } from '../../../results/schedule.ts'
 import { compilePattern } from '../../base/patterns.ts'
@@ -206,12 +205,6 @@ const matchesMessage = (wanted: MessageTrigger, event: MessageEvent): boolean =>
   (wanted.type === undefined || wanted.type === event.type) &&
   (wanted.rare === undefined || event.isRare) &&
   (wanted.unsynced === undefined || event.unsynced > 0)
-
-/** Whether an episode waits for one of these kinds of event. */
-export const waitsFor = ({ episodes }: Schedule, ...kinds: readonly string[]): boolean =>
-  episodes.some(({ when, until, aim }) =>
-    [when, until, aim].some((one) => one !== undefined && 'on' in one && kinds.includes(one.on)),
-  )
 
 /** Describes the event that an aimed fault has hit, as in `n1 received vote from n2 (2 unsynced writes)`. */
 export const describeFiredTrigger = (trigger: Trigger, event: FiredTrigger): string => {

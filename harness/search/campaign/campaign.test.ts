@@ -17,7 +17,7 @@ import { openCampaignRecord } from './record.ts'
 const catalog = await loadCatalog()
 const etcd: Hunt = {
   system: 'etcd',
-  cluster: 'docker',
+  backend: 'docker',
   options: {},
   timeLimitS: 20,
   abilities: Object.keys(abilities),
@@ -63,7 +63,7 @@ const runSession = async (
     record: openCampaignRecord(folder, 'etcd', {}, warn),
     folder,
     hunt,
-    cluster: hunt.cluster,
+    backend: hunt.backend,
     catalog,
     createChooser: (state) => createGuidedChooser(hunt, state, catalog, true),
     executor: {

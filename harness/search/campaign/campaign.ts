@@ -210,13 +210,12 @@ export class Campaign {
   /** Plans a repetition with the current system, version and command-line options, because any of them may contain the fix. */
   private planRepeat(finding: CampaignFinding): RunRecord | undefined {
     const { record, hunt, catalog, warn } = this.options
-    const { system, userSystem, variables, cluster, promise, systemVersion, image } = hunt
+    const { system, userSystem, variables, backend, promise, systemVersion, image } = hunt
     try {
       const {
         systemVersion: _,
         image: __,
         promise: ___,
-        machine,
         ...spec
       } = findingToRequest(finding.plan, catalog)
       const drawn = Object.entries(spec.options).filter(
@@ -225,9 +224,8 @@ export class Campaign {
       const request = {
         ...spec,
         system,
-        cluster,
+        backend,
         ...defined({ userSystem, variables, promise, systemVersion, image }),
-        ...(machine && { machine: { abilities: machine.abilities } }),
         options: { ...Object.fromEntries(drawn), ...hunt.options },
         seed: record.nextSeed++,
       }

@@ -74,7 +74,7 @@ export const openCampaignRecord = (
       `campaign ${name} was running within the last ${SILENCE_MS / 1000} s: wait, or ${advice}`,
     )
   // Refuse a different system or backend: a reproduction rate measured in the simulation does not apply to containers.
-  for (const key of ['system', 'cluster'])
+  for (const key of ['system', 'backend'])
     if (before[key] !== configuration[key])
       throw new UsageError(
         `campaign ${name} has the ${key} ${before[key]}, not ${configuration[key]}: ${advice}`,

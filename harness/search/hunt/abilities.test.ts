@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { SupportCheck } from '../../backends/cluster.ts'
-import { type Catalog, loadCatalog } from '../../base/catalog.ts'
-import { createProgramSystem } from '../../targets/program-system.ts'
-import type { ResolvedSystem } from '../../targets/resolve.ts'
+import { backends } from '../../backends/index.ts'
+import type { Catalog } from '../../base/catalog.ts'
+import { loadSystem } from '../../targets/resolve.ts'
 import { describeSkippedFaults, findAbilities } from './abilities.ts'
 
 const support: readonly SupportCheck[] = [
@@ -29,22 +29,21 @@ test('a hunt refuses a named fault that the engine cannot inject', () => {
   )
 })
 
-test('a hunt in containers leaves out the faults at a system call, and refuses them by name', async () => {
-  const all = await loadCatalog()
-  const found = { system: all.systems.get('etcd'), catalog: all } as ResolvedSystem
+test('a hunt in containers leaves out the faults at a system call', async () => {
+  const found = await loadSystem({ system: 'etcd' })
   const context = { progress: () => {}, signal: new AbortController().signal }
-  expect(await findAbilities(found, { cluster: 'vm' }, context)).not.toContain('breakpoint')
-  await expect(
-    findAbilities(found, { cluster: 'vm', faults: ['hold-thread'] }, context),
-  ).rejects.toThrow('fault hold-thread needs --cluster lockstep')
+  const ofWorkers = ['partition', 'breakpoint']
+  expect(await findAbilities(found, backends.docker, undefined, context, ofWorkers)).toEqual([
+    'partition',
+  ])
 })
 
 test('a hunt of a program breaks processes, disks and clocks only if the user names such faults', async () => {
   const given = { program: process.execPath, workload: 'echo' }
-  const found = createProgramSystem(given, await loadCatalog()) as unknown as ResolvedSystem
+  const found = await loadSystem({ system: '', userSystem: given })
   const context = { progress: () => {}, signal: new AbortController().signal }
-  const usual = await findAbilities(found, { cluster: 'lockstep' }, context)
-  const named = await findAbilities(found, { cluster: 'lockstep', faults: ['kill'] }, context)
+  const usual = await findAbilities(found, backends.lockstep, undefined, context)
+  const named = await findAbilities(found, backends.lockstep, ['kill'], context)
   for (const ability of ['processes', 'volume', 'disk-rate', 'clock', 'breakpoint']) {
     expect(usual).not.toContain(ability)
     expect(named).toContain(ability)

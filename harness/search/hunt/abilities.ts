@@ -1,15 +1,22 @@
-/** Determines which faults a hunt can inject into a real system. */
-import type { ClusterName } from '../../../results/run-parameters.ts'
-import type { ClusterRequest, SupportCheck } from '../../backends/cluster.ts'
-import { dockerCluster } from '../../backends/docker/docker.ts'
-import { requireAbilities, serverAbilities } from '../../backends/lockstep/servers/support.ts'
+/** Determines which faults a hunt can inject into real processes. */
+import type { Backend, ProbeRequest, Target } from '../../backends/backend.ts'
+import type { SupportCheck } from '../../backends/cluster.ts'
+import { listPlaceholderSpecs } from '../../backends/shared/placeholder-specs.ts'
 import type { Catalog } from '../../base/catalog.ts'
-import { collectDefaults } from '../../base/define.ts'
 import { EnvironmentError } from '../../base/errors.ts'
-import { abilities } from '../../plugin/capabilities/abilities.ts'
-import type { Member } from '../../plugin/members.ts'
+import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { System } from '../../plugin/system.ts'
-import type { ResolvedSystem } from '../../targets/resolve.ts'
+
+/** What a hunt does to a program by default. Most programs keep nothing on disk, and Maelstrom never duplicates messages. */
+const USUAL_FOR_PROGRAMS: readonly Ability[] = [
+  'partition',
+  'hold',
+  'loss',
+  'delay',
+  'reorder',
+  'rate',
+  'freezer',
+]
 
 /**
  * The abilities that faults can use with this system on this backend.
@@ -18,30 +25,22 @@ import type { ResolvedSystem } from '../../targets/resolve.ts'
  * @throws EnvironmentError if this host cannot inject a named fault
  */
 export const findAbilities = async (
-  { system, cluster: own, catalog }: ResolvedSystem,
-  {
-    cluster,
-    faults,
-  }: { readonly cluster: ClusterName; readonly faults?: readonly string[] | undefined },
-  context: Pick<ClusterRequest, 'progress' | 'signal'>,
+  target: Target,
+  backend: Backend,
+  faults: readonly string[] | undefined,
+  building: NonNullable<ProbeRequest['building']>,
   ofWorkers?: readonly string[],
 ): Promise<readonly string[]> => {
-  if (own !== undefined) return faults !== undefined ? own.abilities : own.usualAbilities
-  if (cluster === 'lockstep') {
-    const needsOf = (name: string) => catalog.faults.get(name)?.needs ?? []
-    requireAbilities(Object.fromEntries((faults ?? []).map((name) => [name, needsOf(name)])))
-    return serverAbilities.filter(
-      (one) => hasData(system) || (one !== 'volume' && one !== 'disk-rate'),
-    )
-  }
-  const refused = faults?.find((name) => catalog.faults.get(name)?.needs.includes('breakpoint'))
-  if (refused !== undefined) throw new EnvironmentError(`fault ${refused} needs --cluster lockstep`)
-  const support = cluster === 'vm' || ofWorkers ? [] : await dockerCluster.support(context)
-  for (const line of describeSkippedFaults(support, catalog, faults)) context.progress(line)
+  const offered = backend.listAbilities(target)
+  if (target.source === undefined)
+    return offered.filter((one) => faults !== undefined || USUAL_FOR_PROGRAMS.includes(one))
+  // Only the abilities of containers depend on the host.
+  const support =
+    ofWorkers || !backend.hasContainers ? [] : await backend.probe({ hasServers: true, building })
+  for (const line of describeSkippedFaults(support, target.catalog, faults)) building.progress(line)
   const lacking = support.flatMap(({ name, state }) => (state === 'ok' ? [] : [name]))
-  lacking.push('breakpoint')
-  if (!hasData(system)) lacking.push('files', 'volume', 'disk-rate')
-  return (ofWorkers ?? Object.keys(abilities)).filter((ability) => !lacking.includes(ability))
+  if (!hasData(target.system)) lacking.push('files', 'volume', 'disk-rate')
+  return offered.filter((one) => !lacking.includes(one) && (ofWorkers?.includes(one) ?? true))
 }
 
 /**
@@ -68,10 +67,7 @@ export const describeSkippedFaults = (
 
 /** Whether every node has a data folder, which disk faults need. */
 const hasData = (system: System): boolean => {
-  // Use a placeholder address (RFC 5737), because no node is started here.
-  const toPeer = (member: Member) => ({ ...member, address: '192.0.2.1' })
-  const own = system.members(system.sizes.default).map(toPeer)
-  const peers = [...own, ...(system.helpers ?? []).map(toPeer)]
-  const options = collectDefaults(system.options)
-  return own.every((peer) => system.spec(peer, peers, options).dataFolder !== undefined)
+  const specs = listPlaceholderSpecs(system)
+  const nodes = system.members(system.sizes.default)
+  return nodes.every(({ name }) => specs.get(name)!.dataFolder !== undefined)
 }

@@ -2,8 +2,8 @@
 
 import type { CampaignRecord } from '../../../results/campaign.ts'
 import { MAX_SEED } from '../../../results/run-parameters.ts'
+import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
-import { backends } from '../../run/backends.ts'
 import { drawRun, type Hunt, hasOwnSchedule } from './draw.ts'
 import { FocusChooser } from './focus.ts'
 import { CoverageGuide } from './guide.ts'
@@ -34,7 +34,7 @@ export const createGuidedChooser = (
   isTimeLimitOpen = false,
 ): RunChooser => {
   if (hasOwnSchedule(hunt)) return createSeedOrderChooser(hunt, state, catalog)
-  if (!backends[hunt.cluster].isInMemory) {
+  if (!backends[hunt.backend].isInMemory) {
     const guide = new CoverageGuide(hunt, catalog, isTimeLimitOpen)
     if (state.guide) guide.restore(state.guide)
     return {

@@ -12,7 +12,7 @@ export interface RunSummary
   extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
     Omit<Activity, 'situations' | 'assertions' | 'calls' | 'reactions' | 'episodeTimes'> {
   readonly outcome: Outcome
-  /** The simulated duration in seconds. Absent for a run in real time or in the virtual machine. */
+  /** The simulated duration in seconds. Present only for a simulated run. */
   readonly simulatedS?: number
   /** The violation, or why there is no verdict. */
   readonly says?: string

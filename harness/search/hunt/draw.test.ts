@@ -6,7 +6,7 @@ import { drawOptions, type Hunt } from './draw.ts'
 const catalog = await loadCatalog()
 
 const listDrawn = (system: string, workload: string, name: string, more: Partial<Hunt> = {}) => {
-  const hunt: Hunt = { system, cluster: 'sim', options: {}, timeLimitS: 1, ...more }
+  const hunt: Hunt = { system, backend: 'sim', options: {}, timeLimitS: 1, ...more }
   const draw = (_: unknown, seed: number) =>
     drawOptions(hunt, workload, random(seed), catalog)[name]
   return new Set(Array.from({ length: 60 }, draw))

@@ -9,7 +9,8 @@ import type { RunRecord, RunSpec, SystemSpec } from '../../../results/run.ts'
 import { MAX_SEED, type RunParameters } from '../../../results/run-parameters.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
 import { testsProgram } from '../../../results/user-system.ts'
-import { simAbilities } from '../../backends/sim/sim.ts'
+import { backends } from '../../backends/index.ts'
+import { listRequiredAbilities } from '../../backends/needs.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { readOwnOptions } from '../../base/options.ts'
@@ -19,10 +20,9 @@ import type { OptionTexts } from '../../plugin/options.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'
 import type { Topology } from '../../plugin/topology.ts'
-import { backends } from '../../run/backends.ts'
 import { findClaim, findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
 import { planRun, SIMULATED_PROGRESS_MS } from '../../run/plan.ts'
-import { hasPossiblePlan, listRequiredAbilities } from '../../run/schedule/generate.ts'
+import { hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { generateEventSchedule } from './event-schedules.ts'
 import { generateProgramSchedule, scaleProgramFaultDurations } from './program-schedules.ts'
@@ -37,8 +37,8 @@ import { isAtLeast } from './version.ts'
 /** The parameters that all runs of a hunt share. `faults` lists the faults to draw from; absent: all possible faults. */
 export interface Hunt
   extends SystemSpec,
-    Partial<Omit<RunParameters, 'seed' | 'cluster'>>,
-    Pick<RunSpec, 'cluster' | 'options'> {
+    Partial<Omit<RunParameters, 'seed' | 'backend'>>,
+    Pick<RunSpec, 'backend' | 'options'> {
   /**
    * The length of the fault phase, s. A fault-free period is added at the end. If `quietTimeS` is set, this limit includes
    * that period.
@@ -77,7 +77,7 @@ export const possibleFaults = (
   system: System,
   catalog: Catalog,
 ): readonly string[] => {
-  const abilities = new Set(given ?? simAbilities)
+  const abilities = new Set(given ?? backends.sim.listAbilities({}))
   abilities.delete('versions')
   if ((nodes ?? system.sizes.default) === 1 || system.spareDisks === 0) abilities.delete('files')
   return [...catalog.faults].flatMap(([name, { needs }]: [string, Fault]) =>
@@ -96,12 +96,10 @@ export const hasOwnSchedule = ({ planFile, template, faultIntervalS }: Hunt): bo
 /** Plans the run of a seed. @throws UsageError if the hunt is impossible */
 export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord => {
   const { abilities: _, faults: __, ...given } = hunt
-  const { faults, rate, ...configuration } = drawConfiguration(hunt, seed, catalog)
+  const { faults, ...configuration } = drawConfiguration(hunt, seed, catalog)
   const { nodes, workload } = configuration
-  const isMachine = hunt.cluster === 'vm'
   const chance = random(seed).fork('hunt')
-  const ofOptions = isMachine ? random(Math.ceil(seed / RUNS_PER_SNAPSHOT)) : chance
-  const options = drawOptions(hunt, workload, ofOptions.fork('options'), catalog)
+  const options = drawOptions(hunt, workload, chance.fork('options'), catalog)
   const quietS = hunt.quietTimeS ?? quietTime(hunt, options, workload, catalog)
   const timeLimitS = hunt.quietTimeS === undefined ? hunt.timeLimitS + quietS : hunt.timeLimitS
   const schedule = hasOwnSchedule(hunt)
@@ -110,11 +108,9 @@ export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord =
   return planRun(
     {
       ...configuration,
-      rate: Math.min(rate, backends[hunt.cluster].maxRate ?? rate),
       operationTimeoutMs: OPERATION_TIMEOUT_MS,
       ...schedule,
       ...given,
-      ...(isMachine && { machine: { abilities: listAllNeeds(hunt, catalog) } }),
       seed,
       options,
       timeLimitS,
@@ -146,7 +142,8 @@ const drawFaults = (
   const possible = (all ? possibleFaults(hunt, system, catalog) : faults)
     .map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const)
     .filter(([, fault]) => hasPossiblePlan(fault, topology))
-  const isReal = hunt.cluster !== 'sim'
+  const { isInMemory, isDeterministic } = backends[hunt.backend]
+  const isReal = !isInMemory
   const isProgram = testsProgram(hunt)
   const plain = isProgram && drawForProgram(hunt, topology, seed, catalog)
   if (plain) return { schedule: plain, lenientFaults: true }
@@ -162,7 +159,7 @@ const drawFaults = (
     areFaultsEven: chance.fork('weights').int(0, 1) === 1,
     random: random(seed).fork('nemesis'),
   }
-  const canAim = !isReal || (isProgram && hunt.cluster === 'lockstep')
+  const canAim = !isReal || (isProgram && isDeterministic)
   const isAimed = canAim && overlaps && chance.fork('aim').float() < AIMED_SHARE
   const drawn =
     (isAimed && generateEventSchedule(request, !isReal)) || generateHuntSchedule(request)
@@ -189,19 +186,6 @@ const drawForProgram = (
     random: random(seed).fork('program'),
   })
 }
-
-/** Different options may need a new snapshot, so this many consecutive runs in the virtual machine share their options. */
-const RUNS_PER_SNAPSHOT = 16
-
-/**
- * Lists the abilities that any fault of the hunt needs. The virtual machine prepares all of them, so that runs can share a
- * snapshot.
- */
-const listAllNeeds = (hunt: Hunt, catalog: Catalog): string[] =>
-  (
-    hunt.faults ??
-    possibleFaults(hunt, requirePlugIn('system', catalog.systems, hunt.system), catalog)
-  ).flatMap((name) => requirePlugIn('fault', catalog.faults, name).needs)
 
 /**
  * Drops episodes that conflict or that this host cannot inject. If it cannot inject one, episodes with triggers are dropped
@@ -259,7 +243,7 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
       : [hunt.workload ?? findDefaultWorkload(hunt.system, system, catalog, hunt)]
   const faults = hunt.faults ?? possibleFaults(hunt, system, catalog)
   // Only simulations vary the cluster size. Large real clusters start slowly, and a compose file fixes the size.
-  const usual = hunt.cluster === 'sim' ? system.sizes.allowed : [system.sizes.default]
+  const usual = backends[hunt.backend].isInMemory ? system.sizes.allowed : [system.sizes.default]
   const sizes = hunt.nodes === undefined ? usual : [hunt.nodes]
   const configuration = fc.record({
     nodes: fc.constantFrom(...sizes.filter((size) => size > 1 || sizes.length === 1)),
@@ -333,12 +317,12 @@ const drawScheduleKind = (
 
 /** Time without faults at the end of each run, s, in which the system must make progress. */
 const quietTime = (
-  { system, cluster, operationTimeoutMs = OPERATION_TIMEOUT_MS }: Hunt,
+  { system, backend, operationTimeoutMs = OPERATION_TIMEOUT_MS }: Hunt,
   options: OptionTexts,
   workload: string,
   catalog: Catalog,
 ): number => {
-  if (cluster !== 'sim') return OPERATION_TIMEOUT_MS / 1000
+  if (!backends[backend].isInMemory) return OPERATION_TIMEOUT_MS / 1000
   const found = requirePlugIn('system', catalog.systems, system)
   const { client } = requirePlugIn('workload', catalog.workloads, workload)
   const claim = found.claims(readOwnOptions(found, options))[client]

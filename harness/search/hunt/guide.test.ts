@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { serverAbilities } from '../../backends/lockstep/servers/support.ts'
+import { backends } from '../../backends/index.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { abilities } from '../../plugin/capabilities/abilities.ts'
 import { supportedWorkloads } from '../../run/choose-workload.ts'
@@ -9,7 +9,7 @@ import { CoverageGuide } from './guide.ts'
 const catalog = await loadCatalog()
 const target: Hunt = {
   system: 'etcd',
-  cluster: 'docker',
+  backend: 'docker',
   options: {},
   timeLimitS: 20,
   abilities: ['partition', 'processes', 'reset'],
@@ -25,14 +25,6 @@ test('a hunt in containers draws only faults that the machine supports', () => {
   )
   expect([...new Set(needs)].toSorted()).toEqual(['partition', 'processes', 'reset'])
   expect(new Set(runs.map(({ workload }) => workload)).size).toBeGreaterThan(3)
-})
-
-test('a hunt in the VM runs every workload before it repeats one, the default first', () => {
-  const guide = new CoverageGuide({ ...target, cluster: 'vm' }, catalog)
-  const all = supportedWorkloads(catalog.systems.get('etcd')!, catalog)
-  const played = all.map((_, seed) => guide.planNext(seed).workload)
-  expect(played[0]).toBe('register')
-  expect(played.toSorted()).toEqual(all.toSorted())
 })
 
 test.each([...catalog.systems].filter(([, { program }]) => !program).map(([name]) => name))(
@@ -72,7 +64,11 @@ test('some runs mutate the schedule of an earlier run that reached new coverage'
   expect(timed.map(({ rate }) => rate)).not.toContain(78)
 })
 
-const onVirtualTime: Hunt = { ...target, cluster: 'lockstep', abilities: serverAbilities }
+const onVirtualTime: Hunt = {
+  ...target,
+  backend: 'lockstep',
+  abilities: backends.lockstep.listAbilities({}),
+}
 
 test('the first runs try each fault once', () => {
   const guide = new CoverageGuide(onVirtualTime, catalog)

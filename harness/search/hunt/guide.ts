@@ -104,15 +104,9 @@ export class CoverageGuide {
 
   private planRun(seed: number): RunRecord {
     const { hunt, catalog, counts } = this
-    const isEven = counts.runs++ % 2 === 0
+    counts.runs++
     // Maelstrom programs need many similar runs (`program-schedules.ts`).
     if (testsProgram(hunt)) return this.stretch(drawRun(hunt, seed, catalog))
-    // Runs in the virtual machine are too short for a scenario, and share a snapshot only if their size is the same.
-    if (hunt.cluster === 'vm')
-      return (
-        (isEven ? undefined : this.planVariant(seed)) ??
-        drawRun({ ...hunt, workload: this.nextWorkload() }, seed, catalog)
-      )
     if (this.survey.isOver) return this.planTurn(seed) ?? this.planRandom(seed)
     const turn = (counts.runs - 1) % 3
     if (turn === 1) return this.planRandom(seed)

@@ -11,7 +11,7 @@ import { drawRun, type Hunt } from './draw.ts'
 const catalog = await loadCatalog()
 const raft: Hunt = {
   system: 'raft',
-  cluster: 'sim',
+  backend: 'sim',
   options: {},
   workload: 'register',
   faults: ['partition', 'kill', 'pause', 'lose-unsynced'],
@@ -109,7 +109,7 @@ describe('shrinking', () => {
 test('a minimized run cannot make a correct lock look broken by acquiring it twice', async () => {
   const target: Hunt = {
     system: 'zookeeper-like',
-    cluster: 'sim',
+    backend: 'sim',
     options: {},
     workload: 'lock',
     faults: [],

@@ -4,9 +4,10 @@
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
+import { listRequiredAbilities } from '../../backends/needs.ts'
 import type { OptionTexts } from '../../plugin/options.ts'
 import type { Random } from '../../plugin/random.ts'
-import { listRequiredAbilities, type ScheduleRequest } from '../../run/schedule/generate.ts'
+import type { ScheduleRequest } from '../../run/schedule/generate.ts'
 import { retarget } from '../../run/schedule/targets.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 

@@ -2,10 +2,12 @@
  * The search loop that hunts and campaigns share: a chooser plans runs, the executor runs several at a time, and the results
  * are counted until the time or run budget is used up.
  */
+
+import type { BackendName } from '../../../results/backends.ts'
 import { hasReason, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import type { ClusterName } from '../../../results/run-parameters.ts'
+import { backends } from '../../backends/index.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { runConcurrently } from '../../base/promises.ts'
 import {
@@ -16,7 +18,6 @@ import {
   type RunResult,
 } from '../../executor/executor.ts'
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
-import { backends } from '../../run/backends.ts'
 
 /** Plans the runs of a search: see `choosers.ts`. */
 export interface RunChooser {
@@ -27,7 +28,7 @@ export interface RunChooser {
 
 export interface SearchOptions {
   readonly executor: Pick<Executor, 'run' | 'backlog'>
-  readonly cluster: ClusterName
+  readonly backend: BackendName
   /** The faults that the user has named. If one of them never takes effect, the search is inconclusive. */
   readonly hunt?: { readonly faults?: readonly string[] }
   /** No run starts after this time, ms. */
@@ -73,9 +74,9 @@ export class Search {
 
   /** Executes the chooser's runs until the budget is used up. Errors from `chooser` and `other` propagate. */
   async run(chooser: RunChooser, other?: InterleavedWork): Promise<void> {
-    const { executor, cluster, maxRuns, signal } = this.options
+    const { executor, backend, maxRuns, signal } = this.options
     await runConcurrently(
-      () => executor.backlog(cluster) + (other?.countWaiting() ?? 0),
+      () => executor.backlog(backend) + (other?.countWaiting() ?? 0),
       () => {
         if (this.isStopped || this.leftMs <= 0 || signal.aborted) return undefined
         const hasRunsLeft = this.started < maxRuns
@@ -92,10 +93,10 @@ export class Search {
   /** Executes one run and counts its outcome. Undefined if it did not take place, or was interrupted without a violation. */
   async execute(run: RunRecord): Promise<RunResult | undefined> {
     const { executor, printLine, signal } = this.options
-    const isSlow = !backends[run.cluster].isInMemory
+    const isSlow = !backends[run.backend].isInMemory
     const name = `seed ${run.seed}`
     if (isSlow) printLine(`${name}: ${describeRun(run)}`)
-    const result = await executor.run(makeSearchJob(run), signal)
+    const result = await executor.run({ ...makeSearchJob(run), isPlanned: true }, signal)
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
     this.tally.add(verdict, name)

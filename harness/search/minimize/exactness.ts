@@ -31,13 +31,13 @@ export const checkExactness = async (
 }
 
 const findDifference = (
-  { run, result }: Violation,
+  { result }: Violation,
   replays: readonly RunResult[],
 ): string | undefined => {
   const failed = replays.find(({ folder, verdict }) => !folder || listErrorReasons(verdict)[0])
   if (failed !== undefined) return `a replay failed: ${describeResult(failed)}`
   return (
     compareTraces(replays.map(({ folder }) => folder!)) ??
-    replays.flatMap((one) => describeDivergence(run, result.folder!, one) ?? [])[0]
+    replays.flatMap((one) => describeDivergence(result.folder!, one) ?? [])[0]
   )
 }

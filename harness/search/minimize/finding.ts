@@ -17,7 +17,6 @@ import {
   writeRun,
   writeVerdict,
 } from '../../../results/store.ts'
-import { computeDigest } from '../../backends/lockstep/servers/cache.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { version } from '../../base/version.ts'
 import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
@@ -103,16 +102,9 @@ export const makeFinding = (
 export const hasSeededBug = ({ options }: FindingPlan): boolean =>
   options.bug !== undefined && options.bug !== 'none'
 
-/**
- * The folder name of a finding: the seeded bug, or its workload, anomaly and seed. In the virtual machine many plans share a
- * seed, so the name ends with a digest of the plan.
- */
-export const nameFinding = (plan: FindingPlan): string => {
-  const name = `${plan.workload}-${plan.violates.anomaly}-${plan.seed}`
-  if (plan.machine)
-    return `${name}-${computeDigest(JSON.stringify([plan.options, plan.schedule])).slice(0, 4)}`
-  return hasSeededBug(plan) ? plan.options.bug! : name
-}
+/** The folder name of a finding: the seeded bug, or its workload, anomaly and seed. */
+export const nameFinding = (plan: FindingPlan): string =>
+  hasSeededBug(plan) ? plan.options.bug! : `${plan.workload}-${plan.violates.anomaly}-${plan.seed}`
 
 /** Formats JSON with one episode or call per line, so that it is easy to read and edit. */
 export const formatPlan = ({ schedule, ...around }: FindingPlan): string => {

@@ -5,6 +5,7 @@ import { hasReason, listErrorReasons } from '../../../results/outcome.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { updateLatestLink } from '../../../results/store.ts'
 import { type ViolationShare, withConfidenceInterval } from '../../../results/violation-share.ts'
+import { backends } from '../../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { UsageError } from '../../base/errors.ts'
@@ -17,12 +18,11 @@ import {
   type RunResult,
 } from '../../executor/executor.ts'
 import { measureReproduction, repeatJob, reproduces } from '../../executor/reproduction.ts'
-import { backends } from '../../run/backends.ts'
 import { checkSchedule } from '../../run/schedule/check.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
+import { exactStrategy } from './exact-passes.ts'
 import { checkExactness, type Exactness } from './exactness.ts'
 import { type Finding, type SearchEffort, storeFinding } from './finding.ts'
-import { machineStrategy } from './machine-passes.ts'
 import { type CandidateRunner, Minimizer } from './minimizer.ts'
 import { realTimeStrategy } from './real-time-passes.ts'
 import { minimizeSeveralRuns } from './several-runs.ts'
@@ -68,12 +68,12 @@ export const minimize = async (
   options: MinimizeOptions,
 ): Promise<MinimizedFinding> => {
   const { executor, catalog, limitMs, similarRuns, printLine, signal } = options
-  const { isInMemory, isDeterministic } = backends[found.run.cluster]
+  const { isInMemory, isDeterministic, isInspectable } = backends[found.run.backend]
   const begun = monotonicMs()
   const candidates = new ExecutorCandidateRunner(found.anomaly.type, options)
   const now = (): number =>
     signal.aborted || candidates.hasFailed ? Number.POSITIVE_INFINITY : monotonicMs()
-  const slowStrategy = isDeterministic ? machineStrategy : realTimeStrategy
+  const slowStrategy = isDeterministic ? exactStrategy : realTimeStrategy
   const strategy = isInMemory ? simulationStrategy : slowStrategy
   const system = requirePlugIn('system', catalog.systems, found.run.system)
   const start = (violation: Violation, until: number) =>
@@ -104,10 +104,7 @@ export const minimize = async (
         isEnough: () => now() >= begun + limitMs,
         signal,
       })
-  const exactness =
-    found.run.cluster === 'lockstep'
-      ? await checkExactness(smallest, candidates, signal)
-      : undefined
+  const exactness = isInspectable ? await checkExactness(smallest, candidates, signal) : undefined
   candidates.removeFoldersExcept(smallest.result.folder)
   const shrinkMs = monotonicMs() - begun
   const finding = await storeFinding({ first, smallest, shrinkMs }, options)
@@ -153,7 +150,7 @@ export class ExecutorCandidateRunner implements CandidateRunner {
     const { anomaly } = this
     const jobs = function* (): Generator<Job> {
       for (const run of runs)
-        yield backends[run.cluster].isInMemory
+        yield backends[run.backend].isInMemory
           ? { ...makeSearchJob(run), limits: { timeoutMs: CANDIDATE_CHECK_MS } }
           : makeSearchJob(run)
     }
@@ -170,7 +167,7 @@ export class ExecutorCandidateRunner implements CandidateRunner {
         // Ignore an interrupted run, because it did not execute its whole plan.
         if (hasReason(result.verdict, 'interrupted')) return
         const isShown = reproduces(result.verdict, anomaly)
-        if (!backends[spec.cluster].isInMemory) this.report(spec, result, isShown)
+        if (!backends[spec.backend].isInMemory) this.report(spec, result, isShown)
         onResult(spec as RunRecord, isShown && findViolation(result, anomaly))
       },
     })

@@ -2,7 +2,7 @@
  * Shrinks a failing run to a smaller run with the same type of anomaly. The search is greedy: passes propose smaller
  * candidates, and the minimizer executes them until one reproduces the anomaly, then continues from that candidate.
  *
- * The passes depend on what a run costs and on whether it is deterministic: see `simulation-passes.ts`, `machine-passes.ts`
+ * The passes depend on what a run costs and on whether it is deterministic: see `simulation-passes.ts`, `exact-passes.ts`
  * and `real-time-passes.ts`.
  */
 import type { RunRecord } from '../../../results/run.ts'

@@ -25,7 +25,7 @@ const call = (at: number, thread: number): PlannedCall => ({ at, thread, f: 'rea
 const kill: PlannedEpisode = { at: 3, for: 2, fault: 'kill', plan: { targets: ['n1', 'n2'] } }
 
 const runOf = (episodes: readonly PlannedEpisode[], calls: readonly PlannedCall[]): RunRecord => {
-  const request = { system: 'raft', faults: [], cluster: 'sim' as const, seed: 1, rate: 10 }
+  const request = { system: 'raft', faults: [], backend: 'sim' as const, seed: 1, rate: 10 }
   const around = { nodes: 5, concurrency: 9, timeLimitS: 20, operationTimeoutMs: 2000 }
   const run = planRun({ ...request, ...around, options: { 'snapshot-after': '100' } }, catalog)
   return withCalls(withEpisodes(run, episodes), calls)

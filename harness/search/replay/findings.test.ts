@@ -40,7 +40,7 @@ test('every seeded bug of a simulated system has a finding', () => {
 describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (name) => {
   const folder = join(root, name)
   const plan = readFinding(join(folder, findingFiles.plan))!
-  const request = { ...findingToRequest(plan, catalog), cluster: 'sim' } as const
+  const request = { ...findingToRequest(plan, catalog), backend: 'sim' } as const
   const judge = async (nth: number, options = {}) => {
     const asked = { ...request, seed: plan.seed + nth, options: { ...request.options, ...options } }
     return (await runInMemory(planRun(asked, catalog), catalog)).verdict

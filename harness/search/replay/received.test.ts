@@ -27,7 +27,7 @@ const RAFT = JSON.stringify(
 const stored = join(root, 'results/runs/latest')
 
 await commandIn({ cwd: root })(
-  ...split('test raft --cluster sim --time-limit 1 --rate 30 --seed 1'),
+  ...split('test raft --backend sim --time-limit 1 --rate 30 --seed 1'),
 )
 
 /** Creates a project with a module `evil.mjs`, which creates the file `ran` if it is ever loaded. */
@@ -51,8 +51,8 @@ const makeProject = () => {
 }
 
 const hosts = { hosts: ['a:1'], client: 'redis' }
-const image = { image: 'evil:1', cluster: 'docker' }
-const commands = { system: 'rabbitmq', workload: 'commands', cluster: 'docker', options: {} }
+const image = { image: 'evil:1', backend: 'docker' }
+const commands = { system: 'rabbitmq', workload: 'commands', backend: 'docker', options: {} }
 
 describe('code named in an untrusted run or finding', () => {
   test.each([
@@ -170,7 +170,7 @@ describe('code named in an untrusted run or finding', () => {
   test('is not taken from the run.json beside a harmless finding', async () => {
     const { schism, receive, edit, write, hasRun } = makeProject()
     receive(finding)
-    edit('got/plan.json', { cluster: 'docker' })
+    edit('got/plan.json', { backend: 'docker' })
     edit('got/run.json', { userSystem: './evil.mjs' })
     const executed = { version: 1, run: 'a', system: 'raft', seed: 1, timeLimitS: 1, executed: [] }
     write('got/executed.json', executed)
@@ -182,7 +182,7 @@ describe('code named in an untrusted run or finding', () => {
 test('a run of a user system replays directly in its own project, and elsewhere only with the printed command', async () => {
   const [own, other] = [makeProject(), makeProject()]
   for (const { write } of [own, other]) write('mine.mjs', `export { default } from ${RAFT}`)
-  await own.schism('test ./mine.mjs --cluster sim --time-limit 1 --rate 30 --seed 1')
+  await own.schism('test ./mine.mjs --backend sim --time-limit 1 --rate 30 --seed 1')
   const same = { exitCode: 0, stdout: expect.stringContaining('gave the recorded history') }
   expect(await own.schism('replay latest')).toMatchObject(same)
 
@@ -201,7 +201,7 @@ test("a tampered text option of the user's system needs trust, like code", async
   const { schism, write, edit, read } = makeProject()
   const options = "{ ...raft.options, flags: { type: 'text', summary: 'a', default: 'none' } }"
   write('mine.mjs', `import raft from ${RAFT}\nexport default { ...raft, options: ${options} }`)
-  await schism('test ./mine.mjs --cluster sim --time-limit 1 --rate 30 -o flags=own')
+  await schism('test ./mine.mjs --backend sim --time-limit 1 --rate 30 -o flags=own')
   expect((await schism('replay latest')).exitCode).toBe(0)
   const file = 'results/runs/latest/run.json'
   edit(file, { options: { ...JSON.parse(read(file)).options, flags: 'evil' } })
@@ -214,7 +214,7 @@ test("a tampered text option of the user's workload needs trust, even if run.jso
   const register = JSON.stringify(join(import.meta.dirname, '../../../dist/workloads/register.js'))
   const options = "{ ...base.options, token: { type: 'text', summary: 'a', default: 'none' } }"
   write('mine.mjs', `import base from ${register}\nexport default { ...base, options: ${options} }`)
-  await schism('test raft --cluster sim -w ./mine.mjs --time-limit 1 --rate 30 -o token=Mark-55abc')
+  await schism('test raft --backend sim -w ./mine.mjs --time-limit 1 --rate 30 -o token=Mark-55abc')
   const file = 'results/runs/latest/run.json'
   expect(read(file)).not.toContain('Mark-55abc')
   edit(file, {
@@ -229,7 +229,7 @@ test('the variables of an untrusted run are not passed to the compose file that 
   receive(stored)
   write('c.yml', { services: { a: { image: '$IMAGE' } } })
   const userSystem = { compose: ['c.yml'], services: ['a'], client: 'redis' }
-  edit('got/run.json', { userSystem, variables: { IMAGE: 'evil' }, cluster: 'docker', options: {} })
+  edit('got/run.json', { userSystem, variables: { IMAGE: 'evil' }, backend: 'docker', options: {} })
   const { stderr } = await schism('replay got --compose c.yml --service a --client redis')
   expect(stderr).toMatch(/services.a.image: Too small/)
 })

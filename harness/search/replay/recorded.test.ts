@@ -5,8 +5,8 @@ import { loadRecordedRun } from './recorded.ts'
 test.each([
   ['etcd-watch-goes-back', {}, 'docker'],
   ['etcd-stale-read', {}, 'lockstep'],
-  ['etcd-stale-read', { cluster: 'docker' }, 'docker'],
-] as const)('the known bug %s with %o runs on %s', async (name, changes, cluster) => {
+  ['etcd-stale-read', { backend: 'docker' }, 'docker'],
+] as const)('the known bug %s with %o runs on %s', async (name, changes, backend) => {
   const { run } = await loadRecordedRun(findRunArgument('no-store', name), changes, {})
-  expect(run.cluster).toBe(cluster)
+  expect(run.backend).toBe(backend)
 })

@@ -1,15 +1,17 @@
 /** Turns a stored run, a finding or a known bug into a specification, so that it can be executed again. */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { readStoredRun } from '../../../results/archive/stored.ts'
+import type { BackendName } from '../../../results/backends.ts'
 import { defined } from '../../../results/defined.ts'
 import { type KnownBug, specifyKnownBug } from '../../../results/known-bug.ts'
 import { readRun } from '../../../results/read-run.ts'
 import type { RunRecord, SystemSpec } from '../../../results/run.ts'
-import type { ClusterName } from '../../../results/run-parameters.ts'
 import { files } from '../../../results/store.ts'
 import type { UserSystem } from '../../../results/user-system.ts'
+import { chooseBackend, requireAccepted, toDemand } from '../../backends/choose.ts'
 import { UsageError } from '../../base/errors.ts'
 import { looksLikeFile } from '../../judge/user-file.ts'
 import { planRun, resolveWorkloadName } from '../../run/plan.ts'
@@ -26,12 +28,12 @@ import {
   listTextOptions,
   requireTrust,
 } from '../../run/trust.ts'
-import { chooseCluster, loadSystem, type ResolvedSystem } from '../../targets/resolve.ts'
+import { loadSystem, type ResolvedSystem } from '../../targets/resolve.ts'
 import type { FoundRun } from './find-run.ts'
 
 /** Settings that the user overrides for the replay. */
 export interface ReplayOverrides {
-  readonly cluster?: ClusterName | undefined
+  readonly backend?: BackendName | undefined
   readonly systemVersion?: string | undefined
   readonly promise?: string | undefined
   readonly options?: RunRequest['options']
@@ -58,7 +60,7 @@ export interface RecordedRun {
   /** The plan for the replay, with the user's overrides applied. */
   readonly run: RunRecord
   /** The backend on which the run was recorded. */
-  readonly cluster: ClusterName
+  readonly backend: BackendName
   /** Whether the user's overrides make this run differ from the recorded one. */
   readonly isChanged: boolean
   /** The folder of the recorded run. Absent for a known bug. */
@@ -78,7 +80,7 @@ export const loadRecordedRun = async (
   changes: ReplayOverrides,
   named: UserNamedCode,
 ): Promise<RecordedRun> => {
-  const { options = {}, isControl = false, cluster: asked, ...parameters } = changes
+  const { options = {}, isControl = false, backend: asked, ...parameters } = changes
   if (isControl && !('knownBug' in stored))
     throw new UsageError('--control: only works with a known bug')
   if (isControl && 'knownBug' in stored && stored.knownBug.control === undefined)
@@ -101,23 +103,26 @@ export const loadRecordedRun = async (
   const code = { ...source.code, ...found.spec, ...defined({ workload }) }
   const texts = listTextOptions(code, found.catalog, options)
   requireTrust(source.place, texts, {})
-  const cluster = await chooseCluster(found, request.machine ? 'vm' : request.cluster, () => true)
+  // Early findings name no backend.
+  const backend =
+    request.backend ?? (await chooseBackend({ target: found }, { prefersSimulation: () => true }))
   const run = planRun(
     {
       ...request,
       ...defined(parameters),
       ...found.spec,
-      cluster: await chooseCluster(found, asked ?? cluster, () => true),
+      backend: asked ?? backend,
       options: { ...request.options, ...options },
     },
     found.catalog,
   )
+  requireAccepted(toDemand(run, found), run.backend)
   return {
     found,
     run,
-    cluster,
+    backend,
     isChanged:
-      run.cluster !== cluster ||
+      run.backend !== backend ||
       !isDeepStrictEqual(
         listExternalCode(run),
         listExternalCode({ ...recorded, ...source.code }),
@@ -174,11 +179,11 @@ interface Source {
   findDifferences?(found: ResolvedSystem): readonly string[]
 }
 
-const readKnownBug = (bug: KnownBug, isControl: boolean, cluster?: ClusterName): Source => ({
+const readKnownBug = (bug: KnownBug, isControl: boolean, backend?: BackendName): Source => ({
   place: bug.title,
   code: { system: bug.system },
   anomaly: bug.anomaly,
-  specify: () => ({ cluster: 'docker', ...specifyKnownBug(bug, isControl, cluster) }),
+  specify: () => ({ backend: 'docker', ...specifyKnownBug(bug, isControl, backend) }),
 })
 
 const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>): Source => {

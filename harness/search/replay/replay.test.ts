@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { jsonOutputSchemas } from '../../../results/archive/documents.ts'
-import { describeBranches, findDecisiveInterval } from '../../../results/machine.ts'
+import { describeBranches, findDecisiveInterval } from '../../../results/branches.ts'
 import { random } from '../../base/random.ts'
 import { commandIn } from '../../testing/command.ts'
 import { exploreBranches } from './branches.ts'
@@ -74,8 +74,8 @@ describe('the branch search', () => {
 
 test('--stop-at accepts a time or event within the run, and rejects out-of-range or malformed values', () => {
   const find = (text: string) => findStop(parseStopAt(text), finding)
-  expect(find('50ms').stopNs).toBe(50e6)
-  expect(find('event:2').stopEvent).toBe(2)
+  expect(find('50ms').atNs).toBe(50e6)
+  expect(find('event:2').says).toContain('event 2 ')
   expect(() => find('event:99999')).toThrow(/has the events 0 to/)
   expect(() => find('1h')).toThrow(/the run ends at/)
   expect(() => find('log:(')).toThrow(/Invalid regular expression/)
@@ -83,7 +83,7 @@ test('--stop-at accepts a time or event within the run, and rejects out-of-range
 })
 
 test.each([
-  [['replay', finding, '--branch'], /only works in the deterministic machine/],
+  [['replay', finding, '--branch'], /only works with processes on virtual time/],
   [['replay', finding, '--control'], /only works with a known bug/],
   [['replay', 'etcd-watch-goes-bak'], /did you mean "etcd-watch-goes-back"/],
   [['replay', 'minio-if-match-missing-object', '--control'], /has none/],
@@ -100,7 +100,7 @@ test.each([
 
 test('shrink minimizes a simulated run', async () => {
   const run =
-    'test raft --cluster sim --bug RA4 -w set -f partition --time-limit 4 --rate 30 --seed 1'
+    'test raft --backend sim --bug RA4 -w set -f partition --time-limit 4 --rate 30 --seed 1'
   expect((await schism(...run.split(' '))).exitCode).toBe(1)
   const { exitCode, stdout } = await schism('shrink', 'latest', '--jobs', '1', '--json')
   const { before, after } = JSON.parse(stdout).hunt

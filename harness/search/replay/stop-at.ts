@@ -5,7 +5,6 @@ import { readRun } from '../../../results/read-run.ts'
 import { listRegularFiles, readRegularFile } from '../../../results/regular-file.ts'
 import { logExcerpt } from '../../../results/report/log-excerpt.ts'
 import { files, withFileError } from '../../../results/store.ts'
-import type { RunControlRequests } from '../../backends/vm/job.ts'
 import { catchMessages, UsageError } from '../../base/errors.ts'
 import { readHistoryLines } from '../minimize/divergence.ts'
 
@@ -45,7 +44,7 @@ const inSeconds = (ns: number): string => `${(ns / 1e9).toFixed(6)} s`
 export const findStop = (
   stop: StopAt,
   folder: string,
-): RunControlRequests & { readonly says: string; readonly atNs: number } => {
+): { readonly says: string; readonly atNs: number } => {
   const lines = readHistoryLines(folder)
   const parse = (line: string) =>
     withFileError(join(folder, files.history), 'is damaged', () => ({ ...JSON.parse(line) }))
@@ -57,7 +56,6 @@ export const findStop = (
       )
     const { time, process, type, f } = parse(line)
     return {
-      stopEvent: stop.event,
       // Just after the event.
       atNs: time + 1,
       says: `${inSeconds(time)}, event ${stop.event} (process ${process}: ${type} ${f})`,
@@ -67,7 +65,7 @@ export const findStop = (
     const { time: endNs = 0 } = parse(lines.at(-1) ?? '{}')
     if (stop.ns > endNs)
       throw new UsageError(`--stop-at ${stop.ns / 1e9}s: the run ends at ${inSeconds(endNs)}`)
-    return { stopNs: stop.ns, atNs: stop.ns, says: inSeconds(stop.ns) }
+    return { atNs: stop.ns, says: inSeconds(stop.ns) }
   }
   const logs = join(folder, files.logs)
   const all = {
@@ -83,10 +81,9 @@ export const findStop = (
     throw new UsageError(
       `--stop-at log:${stop.log.source}: no line of the nodes' logs matches after the cluster was ready`,
     )
-  const stopNs = first.at! + LOG_MARGIN_NS
+  const atNs = first.at! + LOG_MARGIN_NS
   return {
-    stopNs,
-    atNs: stopNs,
-    says: `${inSeconds(stopNs)}, after ${first.node} printed: ${first.text}`,
+    atNs,
+    says: `${inSeconds(atNs)}, after ${first.node} printed: ${first.text}`,
   }
 }

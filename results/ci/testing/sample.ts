@@ -8,7 +8,7 @@ export const makeCase = (given: Partial<CaseRecord> = {}): CaseRecord => ({
   system: 'raft',
   workload: 'register',
   faults: 'partition',
-  cluster: 'sim',
+  backend: 'sim',
   seed: 4,
   command: 'npx schism test raft --workload register --faults partition --seed 4',
   result: 'passed',

@@ -11,7 +11,7 @@ import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
 import { isSelected } from '../../../../systems/testing/selection.ts'
 import { loadPlugIn } from '../../../base/catalog.ts'
 import { pathInPackage } from '../../../base/version.ts'
-import { LOCKSTEP_SYSTEMS } from './support.ts'
+import { LOCKSTEP_SYSTEMS } from '../support.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-agreement-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -32,7 +32,7 @@ const startTest = async (system: string, cluster: string, seed: number) => {
   // A library in workers has only one workload.
   const { clients } = (await loadPlugIn('systems', system))!
   const workload = clients.set === undefined ? [] : ['-w', 'set']
-  const words = `test ${system} --rate 20 --time-limit 8 --seed ${seed} --cluster ${cluster}`
+  const words = `test ${system} --rate 20 --time-limit 8 --seed ${seed} --backend ${cluster}`
   const argv = [...words.split(' '), ...size, ...workload, '--plan', planFile, '--store', store]
   const { all, exitCode } = await execa('node', [pathInPackage('bin/schism.mjs'), ...argv], {
     all: true,

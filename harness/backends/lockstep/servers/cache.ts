@@ -1,8 +1,8 @@
 /**
- * The cache of the virtual machine's disks and snapshots. Each entry is a folder named after a digest of all its inputs, so
- * an entry from another version of schism or QEMU is never used. Entries are created and removed atomically.
+ * The cache of what servers on virtual time run from: the files of images, and the bundles of clients. Each entry is a folder
+ * named after a digest of all its inputs. Entries are created and removed atomically.
  */
-import { createHash } from 'node:crypto'
+
 import {
   existsSync,
   lstatSync,
@@ -24,6 +24,7 @@ import { listSubfolders } from '../../../../results/finding.ts'
 import { cacheFolder } from '../../../base/cache-folder.ts'
 import { wallTime } from '../../../base/clock.ts'
 import { findLiveness, identifyOwnController } from '../../../base/controller.ts'
+import { computeDigest } from '../../../base/digest.ts'
 import { catchMessages, EnvironmentError, messageOf, UsageError } from '../../../base/errors.ts'
 
 const DEFAULT_SIZE_LIMIT = '10GB'
@@ -34,13 +35,7 @@ const FULL_BYTES = 20 * 2 ** 20
 /** An entry that was used this recently is never evicted, because a run may be about to start from it. */
 const IN_USE_MS = 600_000
 
-export const locateMachineCache = (): string => cacheFolder('vm')
-
-export const computeDigest = (...parts: readonly (string | Buffer)[]): string =>
-  parts
-    .reduce((hash, part) => hash.update(part), createHash('sha256'))
-    .digest('hex')
-    .slice(0, 16)
+export const locateCache = (): string => cacheFolder('servers')
 
 /** Fills an empty folder. The signal also aborts when the disk is full, because some programs then wait forever. */
 type MakeEntry = (folder: string, signal: AbortSignal) => Promise<void>
@@ -59,12 +54,12 @@ export const ensureCacheEntry = async (
   { progress, signal }: WaitOptions,
   make: MakeEntry,
 ): Promise<string> => {
-  const folder = join(locateMachineCache(), name)
+  const folder = join(locateCache(), name)
   // The lock is checked first. Its owner may be about to remove the entry, because it looked for pins before ours existed.
   for (let turn = 0; isLocked(folder) || !existsSync(folder); turn++) {
     if (tryLock(folder)) await makeEntry(folder, make, signal)
     else {
-      if (turn === 20) progress('waiting for another run that prepares the same machine')
+      if (turn === 20) progress('waiting for another run that prepares the same files')
       await setTimeout(250, undefined, { signal })
     }
   }
@@ -77,7 +72,7 @@ export const ensureCacheEntry = async (
  * `ensureCacheEntry`.
  */
 export const pinCacheEntry = (name: string): void => {
-  const folder = join(locateMachineCache(), name)
+  const folder = join(locateCache(), name)
   const owner = identifyOwnController()
   const own = `${folder}.pin-${computeDigest(owner)}`
   // A pin is a lock that nobody waits for.
@@ -91,9 +86,9 @@ const touchLock = (folder: string): void => {
 }
 
 const listPins = (folder: string): readonly string[] =>
-  readdirSync(locateMachineCache())
+  readdirSync(locateCache())
     .filter((name) => name.startsWith(`${basename(folder)}.pin-`))
-    .map((name) => join(locateMachineCache(), basename(name, '.lock')))
+    .map((name) => join(locateCache(), basename(name, '.lock')))
 
 /** Removes an entry unless it is pinned or locked. @returns whether it did */
 const removeUnused = (folder: string): boolean => {
@@ -110,9 +105,9 @@ const removeUnused = (folder: string): boolean => {
 }
 
 const listEntries = (): readonly string[] =>
-  listSubfolders(locateMachineCache())
+  listSubfolders(locateCache())
     .filter((name) => !name.includes('.'))
-    .map((name) => join(locateMachineCache(), name))
+    .map((name) => join(locateCache(), name))
 
 /** A lock is a symlink whose target identifies the owning process. Returns '' if there is no lock. */
 const readOwner = (folder: string): string => {
@@ -129,13 +124,13 @@ const unfinishedFolder = (folder: string, owner: string): string =>
 
 const tryLock = (folder: string): boolean => {
   try {
-    mkdirSync(locateMachineCache(), { recursive: true })
+    mkdirSync(locateCache(), { recursive: true })
     symlinkSync(identifyOwnController(), `${folder}.lock`)
     return true
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST')
       throw new EnvironmentError(
-        `cannot write to ${locateMachineCache()} (${messageOf(error)}): set XDG_CACHE_HOME to another folder`,
+        `cannot write to ${locateCache()} (${messageOf(error)}): set XDG_CACHE_HOME to another folder`,
       )
     removeIfAbandoned(folder)
     return false
@@ -149,8 +144,8 @@ const removeUnfinished = (folder: string, owner: string): void => {
 
 /** Removes the locks and unfinished entries of dead processes. */
 const removeAbandoned = (): void => {
-  for (const lock of readdirSync(locateMachineCache()).filter((name) => name.endsWith('.lock')))
-    removeIfAbandoned(join(locateMachineCache(), basename(lock, '.lock')))
+  for (const lock of readdirSync(locateCache()).filter((name) => name.endsWith('.lock')))
+    removeIfAbandoned(join(locateCache(), basename(lock, '.lock')))
 }
 
 const removeIfAbandoned = (folder: string): void => {
@@ -198,10 +193,10 @@ const makeEntry = async (folder: string, make: MakeEntry, signal: AbortSignal) =
 }
 
 const requireSpace = (minBytes = NEEDED_BYTES): void => {
-  const { bavail, bsize } = statfsSync(locateMachineCache())
+  const { bavail, bsize } = statfsSync(locateCache())
   if (bavail * bsize < minBytes)
     throw new EnvironmentError(
-      `${locateMachineCache()}: the disk has ${bytes(bavail * bsize)} free, and the machine needs at least ${bytes(NEEDED_BYTES)}: ` +
+      `${locateCache()}: the disk has ${bytes(bavail * bsize)} free, and schism needs at least ${bytes(NEEDED_BYTES)}: ` +
         'run "schism clean", or set XDG_CACHE_HOME to another disk',
     )
 }
@@ -220,10 +215,11 @@ const measureSize = (path: string): number => {
 }
 
 const removeLeastUsed = (): void => {
-  const text = process.env.SCHISM_SNAPSHOTS_SIZE || DEFAULT_SIZE_LIMIT
+  // The second variable is the former name of the first.
+  const text =
+    process.env.SCHISM_CACHE_SIZE || process.env.SCHISM_SNAPSHOTS_SIZE || DEFAULT_SIZE_LIMIT
   let left = bytes.parse(text)
-  if (left === null)
-    throw new UsageError(`SCHISM_SNAPSHOTS_SIZE=${text}: expected a size such as 10GB`)
+  if (left === null) throw new UsageError(`SCHISM_CACHE_SIZE=${text}: expected a size such as 10GB`)
   const entries = listEntries()
     .map((folder) => ({
       folder,
@@ -236,9 +232,9 @@ const removeLeastUsed = (): void => {
   }
 }
 
-/** Removes all entries except those that are pinned or being made. Running machines keep their open files. @returns the paths */
-export const cleanMachineCache = (): readonly string[] => {
-  if (!existsSync(locateMachineCache())) return []
+/** Removes all entries except those that are pinned or being made. @returns the paths */
+export const cleanCache = (): readonly string[] => {
+  if (!existsSync(locateCache())) return []
   removeAbandoned()
   return listEntries().filter(removeUnused)
 }

@@ -1,48 +1,39 @@
 /**
- * `--cluster lockstep` for real systems. Their servers run from the files of their images, and their clients in one Node
+ * `--backend lockstep` for real systems. Their servers run from the files of their images, and their clients in one Node
  * process, all under the supervisor. The container engine only builds the images.
  */
+
 import { extname, join } from 'node:path'
-import type { RunRecord } from '../../../../results/run.ts'
-import type { Catalog } from '../../../base/catalog.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import { installNpmPackages } from '../../../base/npm.ts'
+import type { SystemSource } from '../../backend.ts'
 import type { ClusterRequest, Environment } from '../../cluster.ts'
 import { withSdkOutput } from '../../shared/assertions/sdk-records.ts'
-import { openEngine } from '../../shared/engine/engine.ts'
+import { describeEngine, openEngine } from '../../shared/engine/engine.ts'
 import type { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { readVersions } from '../../shared/versions.ts'
-import { prepareImagesOnce } from '../../vm/snapshot.ts'
-import type { LockstepControls } from '../controls.ts'
-import { lockstepEnvironment, whyNoLockstepServers } from '../environment.ts'
+import { type LockstepRun, lockstepEnvironment } from '../environment.ts'
+import { refuseSettings } from '../support.ts'
 import { type ClusterPlan, createServerCluster } from './cluster.ts'
-import { bundleSystem, type SystemSource } from './guest-bundle.ts'
-import { ensureImageFiles } from './image-files.ts'
+import { bundleSystem } from './guest-bundle.ts'
+import { ensureImageFiles, prepareImagesOnce } from './image-files.ts'
 import { addressOf, hasAntithesisSdk, type JailPlan } from './jail.ts'
 import { START } from './log.ts'
-import { requireFaults, requireNetwork, requireSettings } from './support.ts'
 
-/** @throws EnvironmentError if this host cannot run the supervisor, or the supervisor cannot inject a planned fault */
+/** @throws EnvironmentError if the container engine does not answer */
 export const lockstepServerEnvironment = async (
   source: SystemSource,
-  catalog: Catalog,
-  { seed, timeLimitS, schedule }: RunRecord,
-  controls: LockstepControls,
+  run: LockstepRun,
 ): Promise<Environment> => {
-  requireFaults(schedule, catalog)
-  const obstacle = await whyNoLockstepServers()
-  if (obstacle !== undefined)
-    throw new EnvironmentError(`--cluster lockstep ${obstacle}; use --cluster vm`)
+  const { seed } = run
+  await describeEngine(openEngine())
   let plan: ClusterPlan
-  const environment = await lockstepEnvironment(
-    { seed, timeLimitS, fallback: 'vm', controls },
-    (lockstep, request) => createServerCluster(lockstep, request, plan),
+  const environment = await lockstepEnvironment(run, (lockstep, request) =>
+    createServerCluster(lockstep, request, plan),
   )
   const prepare = async (request: ClusterRequest): Promise<void> => {
     const main = join(import.meta.dirname, `guest${extname(import.meta.filename)}`)
-    // Workloads and faults run outside, so the bundle needs none.
-    const needed = { ...catalog, workloads: new Map(), faults: new Map() }
-    const code = await bundleSystem(main, source, needed, request)
+    const code = await bundleSystem(main, source, request)
     const drivers = new Set<string>()
     for (const { packages } of request.system.drivers ?? [])
       drivers.add(await installNpmPackages(packages, request))
@@ -61,7 +52,6 @@ export const lockstepServerEnvironment = async (
 const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> => {
   const { system, options } = request
   const members = [...system.members(request.nodes), ...(system.helpers ?? [])]
-  requireNetwork(system.network?.(members))
   const engine = openEngine()
   const images = await prepareImagesOnce(engine, request, members)
   const versionOf = readVersions(system, members, request.version)
@@ -73,7 +63,9 @@ const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> 
   const jails: JailPlan[] = []
   for (const peer of peers) {
     const spec = system.spec(peer, peers, options)
-    requireSettings(peer.name, spec.settings)
+    // Options can change a node's settings after the backend has accepted the run.
+    const refusal = refuseSettings(peer.name, spec.settings)
+    if (refusal !== undefined) throw new EnvironmentError(`virtual time ${refusal}`, 'unsupported')
     const files = Object.entries(spec.files ?? {}).map(
       async ([path, text]) => [path, typeof text === 'string' ? text : await text()] as const,
     )

@@ -1,97 +1,42 @@
 /**
- * Bundles the controller for the virtual machine into one file, with the system under test, the workloads and the faults.
- * The bundle starts much faster than a thousand modules, and it depends neither on other parts of schism nor on the install
- * path.
+ * Bundles the program that runs a system's clients into one file, with the system and its drivers. The bundle starts much
+ * faster than a thousand modules, and it depends neither on other parts of schism nor on the install path.
  */
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { dirname, extname, join, relative, resolve } from 'node:path'
+
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import type { Plugin } from 'rolldown'
-import { type Catalog, findPlugInFile, listPlugInNames } from '../../../base/catalog.ts'
+import { findPlugInFile, listPlugInNames } from '../../../base/catalog.ts'
+import { computeDigest } from '../../../base/digest.ts'
 import { messageOf, UsageError } from '../../../base/errors.ts'
 import { findOwnModule } from '../../../judge/user-file.ts'
-import type { ArchivedFile } from './archive.ts'
-import { computeDigest, ensureCacheEntry, type WaitOptions } from './cache.ts'
-
-/**
- * Tells the guest how to load a system. Without `data`, the system is the default export of `file`. With `data`, that export
- * is a function, which is called with `data` and the catalog.
- */
-export interface SystemSource {
-  readonly file: string
-  readonly data?: object
-  /** The name of the client protocol that the guest's catalog must include. */
-  readonly protocol?: string
-}
+import type { SystemSource } from '../../backend.ts'
+import { ensureCacheEntry, type WaitOptions } from './cache.ts'
 
 const root = join(import.meta.dirname, '../../../..')
 const entry = join(import.meta.dirname, 'guest-entry.js')
 
-/** The bundle, and the Perl and shell programs that it runs. @throws UsageError if a user's file cannot be bundled */
-export const listGuestFiles = async (
-  source: SystemSource,
-  catalog: Catalog,
-  waiting: WaitOptions,
-): Promise<readonly ArchivedFile[]> => {
-  const scripts = ['harness/backends/docker', 'harness/backends/vm/guest']
-    .flatMap((folder) =>
-      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) =>
-        join(folder, file),
-      ),
-    )
-    .filter((file) => /\.(pl|sh)$/.test(file))
-    .toSorted()
-  const main = join(import.meta.dirname, `guest/main${extname(import.meta.filename)}`)
-  return [
-    { name: 'schism/guest.mjs', content: await bundleSystem(main, source, catalog, waiting) },
-    ...scripts.map((file) => ({ name: `schism/${file}`, content: readFileSync(join(root, file)) })),
-  ]
-}
-
 /**
- * Returns a program that calls `runGuest` of the module `main` with the system and the catalog.
+ * Returns a program that calls `runGuest` of the module `main` with the system.
  * @throws UsageError if a user's file cannot be bundled
  */
 export const bundleSystem = (
   main: string,
   source: SystemSource,
-  catalog: Catalog,
   waiting: WaitOptions,
-): Promise<string> => ensureBundle(writeEntry(main, source, catalog), waiting)
+): Promise<string> => ensureBundle(writeEntry(main, source), waiting)
 
-const writeEntry = (
-  main: string,
-  { file, data, protocol }: SystemSource,
-  catalog: Catalog,
-): string => {
-  const imports: string[] = []
-  const load = (path: string, exportName = 'default'): string => {
-    const part = `part${imports.length + 1}`
-    imports.push(`import { ${exportName} as ${part} } from ${JSON.stringify(path)}`)
-    return part
-  }
-  const names = {
-    workloads: [...catalog.workloads.keys()],
-    faults: [...catalog.faults.keys()],
-    protocols: protocol === undefined ? [] : [protocol],
-  }
-  const kinds = Object.entries(names).map(([kind, all]) => {
-    const pairs = all.map((name) => {
-      const { origin } = catalog[kind as 'workloads' | 'faults']?.get(name) ?? {}
-      // Replace the plug-in's origin, so that the bundle contains no path of the host.
-      const plugIn = origin
-        ? `{ ...${load(resolve(origin.file), origin.exportName)}, origin: { file: 'own' } }`
-        : load(findPlugInFile(kind as keyof Catalog, name)!)
-      return `[${JSON.stringify(name)}, ${plugIn}]`
-    })
-    return `${kind}: new Map([${pairs.join()}])`
-  })
-  const system = load(file) + (data === undefined ? '' : `(${JSON.stringify(data)}, catalog)`)
+const writeEntry = (main: string, { file, data, protocol }: SystemSource): string => {
+  const quote = JSON.stringify
+  const client = protocol && findPlugInFile('protocols', protocol)
   return [
-    `import { runGuest } from ${JSON.stringify(main)}`,
-    ...imports,
-    `const catalog = { ${kinds.join()} }`,
-    `runGuest(${system}, catalog)`,
+    `import { runGuest } from ${quote(main)}`,
+    `import system from ${quote(file)}`,
+    ...(client ? [`import protocol from ${quote(client)}`] : []),
+    // Workloads run outside, so the bundle needs none.
+    `const catalog = { workloads: new Map(), protocols: new Map([${client ? `[${quote(protocol)}, protocol]` : ''}]) }`,
+    `runGuest(system${data === undefined ? '' : `(${quote(data)}, catalog)`})`,
   ].join('\n')
 }
 
@@ -109,23 +54,6 @@ const ensureBundle = async (text: string, waiting: WaitOptions): Promise<string>
   if ((times as [string, number][]).every(([file, ms]) => changedMs(file) === ms)) return code
   rmSync(folder, { recursive: true, force: true })
   return ensureBundle(text, waiting)
-}
-
-const EMPTY = '\0empty'
-
-/** Puts dockerode into the bundle, but not its SSH and gRPC: the machine uses neither, and would take seconds to load them. */
-const dockerClient: Plugin = {
-  name: 'dockerode',
-  resolveId: {
-    filter: { id: /^(ssh2|protobufjs|@grpc\/.*)$/ },
-    handler: (_, from) => (/\/node_modules\/docker(ode|-modem)\//.test(from ?? '') ? EMPTY : null),
-  },
-  load: { filter: { id: new RegExp(`^${EMPTY}$`) }, handler: () => 'module.exports = {}' },
-  transform: {
-    filter: { id: /\/shared\/engine\/engine\.[jt]s$/ },
-    // Remove the module's own `require`, because the bundler follows only calls of the global one.
-    handler: (code) => code.replace(/^const require = .*$/m, ''),
-  },
 }
 
 /** The guest has no folders for `loadWorkload` to search, so it gets a version that picks from static imports. */
@@ -176,7 +104,7 @@ const bundleGuest = async (text: string) => {
       platform: 'node',
       // These modules stay out of the bundle, because they are optional or the guest never loads them.
       external: ['rolldown', 'cpu-features', 'pg-native', /\.node$/],
-      plugins: [dockerClient, importedWorkloads, plugin],
+      plugins: [importedWorkloads, plugin],
       transform: { define: { __dirname: "'/schism'" } },
       logLevel: 'silent',
     })

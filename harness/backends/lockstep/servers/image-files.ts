@@ -1,5 +1,5 @@
 /** Copies the files of a container image into the cache. Nothing of the image runs meanwhile. */
-import { randomUUID } from 'node:crypto'
+
 import {
   chmodSync,
   linkSync,
@@ -15,13 +15,14 @@ import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { extract, type Header } from 'tar-stream'
 import { isInside, linkFolder } from '../../../../results/platform.ts'
+import { computeDigest } from '../../../base/digest.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
-import { removeLabelled } from '../../docker/remove.ts'
+import type { System } from '../../../plugin/system.ts'
 import type { PreparedImage } from '../../shared/engine/build.ts'
 import { callEngine, type Engine } from '../../shared/engine/engine.ts'
-import { createRunLabels, labelKeys } from '../../shared/engine/labels.ts'
-import { readImageSettings } from '../../vm/snapshot.ts'
-import { computeDigest, ensureCacheEntry, pinCacheEntry, type WaitOptions } from './cache.ts'
+import { prepareImages, type RunImages } from '../../shared/engine/images.ts'
+import { withScratchContainer } from '../../shared/engine/scratch-container.ts'
+import { ensureCacheEntry, pinCacheEntry, type WaitOptions } from './cache.ts'
 
 export interface ImageFiles extends PreparedImage {
   readonly folder: string
@@ -39,6 +40,25 @@ export interface ImageFiles extends PreparedImage {
 /** All files get this time, so that two builds of an image look the same; s. */
 const FILE_TIME = 1_700_000_000
 
+const preparedImages = new WeakMap<System, Map<string, RunImages>>()
+
+/** Caches `prepareImages`, so that all runs of one command test the same images, even if their sources change meanwhile. */
+export const prepareImagesOnce: typeof prepareImages = async (engine, request, members) => {
+  const { system, version, image, needs } = request
+  const known = preparedImages.get(system) ?? new Map<string, RunImages>()
+  preparedImages.set(system, known)
+  const key = JSON.stringify([members, version, image, needs])
+  if (!known.has(key)) known.set(key, await prepareImages(engine, request, members))
+  return known.get(key)!
+}
+
+/** Reads the settings of an image that affect its containers. Empty ones are dropped, because engines write them differently. */
+const readImageSettings = async (engine: Engine, { id, name }: PreparedImage): Promise<object> => {
+  const { Config } = await callEngine(`inspect ${name}`, () => engine.getImage(id).inspect())
+  const names = ['Env', 'Entrypoint', 'Cmd', 'User', 'WorkingDir', 'Volumes', 'Healthcheck']
+  return Object.fromEntries(names.map((one) => [one, Object(Config)[one] || undefined]))
+}
+
 /** @throws EnvironmentError */
 export const ensureImageFiles = async (
   engine: Engine,
@@ -52,16 +72,10 @@ export const ensureImageFiles = async (
     chmodSync(into, 0o700)
     const settings = await readImageSettings(engine, image)
     writeFileSync(join(into, 'settings.json'), JSON.stringify(settings))
-    const runId = `${name}-${randomUUID()}`
-    await callEngine(`copy the files of ${image.name}`, async () => {
-      const source = await engine.createContainer({
-        Image: image.id,
-        Cmd: ['true'],
-        Labels: { ...createRunLabels(runId) },
-        NetworkDisabled: true,
-      })
-      await unpack(await source.export(), join(realpathSync(into), 'root'), signal)
-    }).finally(() => removeLabelled(engine, (labels) => labels[labelKeys.run] === runId))
+    const options = { Image: image.id, Cmd: ['true'] }
+    await withScratchContainer(engine, `copy the files of ${image.name}`, options, async (source) =>
+      unpack(await source.export(), join(realpathSync(into), 'root'), signal),
+    )
   })
   const settings = JSON.parse(readFileSync(join(entry, 'settings.json'), 'utf8'))
   return { ...image, folder: join(entry, 'root'), settings }

@@ -18,8 +18,8 @@ import { chooseDataFolder } from '../../shared/data-folder.ts'
 import { SDK_VARIABLE } from '../../shared/node/sdk-writer.ts'
 import { DATA_FOLDER, FIXED_VARIABLES } from '../program-sandbox.ts'
 import { SANDBOX, type Supervisor, type TreeSpec } from '../supervisor.ts'
-import { readTree } from './archive.ts'
 import type { ImageFiles } from './image-files.ts'
+import { readTree } from './local-files.ts'
 
 export interface JailPlan {
   readonly peer: Peer
@@ -197,8 +197,7 @@ const requireDisk = (plan: JailPlan, all: readonly JailPlan[]): string => {
     new EnvironmentError(`disk faults cannot act on ${plan.peer.name}: ${why}`, 'unsupported')
   const data = findData(plan)
   if (data === undefined) throw refuse(NO_DATA_FOLDER)
-  if (hasLink(plan.image, data))
-    throw refuse(`the path ${data} has a symbolic link; use --cluster vm`)
+  if (hasLink(plan.image, data)) throw refuse(`the path ${data} has a symbolic link`)
   const { volumes = [], memoryFolders = {} } = plan.spec.settings ?? {}
   const others = all.flatMap((other) =>
     other === plan ? [] : (other.spec.settings?.volumes ?? []),
@@ -207,8 +206,7 @@ const requireDisk = (plan: JailPlan, all: readonly JailPlan[]): string => {
   const inner = [...shared.map(({ to }) => to), ...Object.keys(memoryFolders)].find((target) =>
     `${resolve('/', target)}/`.startsWith(`${resolve('/', data)}/`),
   )
-  if (inner !== undefined)
-    throw refuse(`${inner} is a shared volume or a tmpfs in its data folder; use --cluster vm`)
+  if (inner !== undefined) throw refuse(`${inner} is a shared volume or a tmpfs in its data folder`)
   return data
 }
 

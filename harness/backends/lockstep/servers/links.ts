@@ -68,7 +68,7 @@ export class Links implements Network {
 
   private shape(links: readonly Link[], shaping: Shaping): void {
     if (shaping.kind !== 'hold' && shaping.kind !== 'delay')
-      throw new EnvironmentError(`--cluster lockstep cannot shape links by ${shaping.kind}`)
+      throw new EnvironmentError(`--backend lockstep cannot shape links by ${shaping.kind}`)
     this.unshape(shaping.kind)
     this.shaped.set(shaping.kind, links)
     for (const link of links)

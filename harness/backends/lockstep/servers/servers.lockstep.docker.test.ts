@@ -11,7 +11,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const runTest = async (words: string) => {
   const store = mkdtempSync(join(folder, 'store-'))
-  const argv = [SCHISM, 'test', ...words.split(' '), '--cluster', 'lockstep', '--store', store]
+  const argv = [SCHISM, 'test', ...words.split(' '), '--backend', 'lockstep', '--store', store]
   const { all, exitCode } = await execa('node', argv, {
     cwd: store,
     all: true,
@@ -53,7 +53,7 @@ test("etcd's stale read replays from its stored plan, twice with the same bytes"
 test('a fault that the supervisor lacks is refused before a node starts', async () => {
   const { all } = await runTest('etcd --faults cpu')
   expect(all).toContain(
-    '--cluster lockstep cannot inject the fault cpu into a real system; use --cluster vm',
+    '--backend lockstep: cannot inject the fault cpu into etcd; use --backend docker',
   )
   expect(all).not.toContain('cluster ready')
 })

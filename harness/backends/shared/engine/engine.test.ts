@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { findLiveness, identifyOwnController } from '../../../base/controller.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
-import { joinFrames } from '../../docker/logs.ts'
 import { callEngine, describeEngineError } from './engine.ts'
+import { joinFrames } from './frames.ts'
 
 const coded = (code: string) => Object.assign(new Error(`connect ${code}`), { code })
 

@@ -9,32 +9,19 @@ import { milliseconds, sleep } from '../../../base/clock.ts'
 import { EnvironmentError, NotReady } from '../../../base/errors.ts'
 import { hasSignals } from '../../../base/platform.ts'
 import { random } from '../../../base/random.ts'
-import type { Ability } from '../../../plugin/capabilities/abilities.ts'
 import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
 import type { NodeConnection } from '../../../plugin/capabilities/messages.ts'
 import type { Processes } from '../../../plugin/capabilities/processes.ts'
 import type { Body } from '../../../plugin/program.ts'
 import type { ClusterRequest, NodeWatch, RunningCluster } from '../../cluster.ts'
-import { createSimLinks, createSimTraffic } from '../../sim/capabilities.ts'
 import { AssertionLog } from '../assertions/log.ts'
 import { readSdkFile } from '../assertions/sdk-records.ts'
+import { createSimLinks, createSimTraffic } from '../simulated/capabilities.ts'
 import type { ProgramHost } from './host.ts'
 import { ProgramNode, type ProgramNodeContext } from './node.ts'
 import type { ProgramOptions } from './options.ts'
 import { quoteOutput } from './output.ts'
 import { Router } from './router.ts'
-
-export const processAbilities: readonly Ability[] = [
-  'partition',
-  'hold',
-  'loss',
-  'delay',
-  'duplicate',
-  'reorder',
-  'rate',
-  'processes',
-  'freezer',
-]
 
 export interface ProgramRun {
   readonly argv: readonly string[]

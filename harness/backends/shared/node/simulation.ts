@@ -31,7 +31,7 @@ const PING_MS = 1000
 
 /**
  * Declares a system whose nodes are programs that react to messages and timers. It runs in the simulation, and with
- * `--cluster docker` in containers. Export it as the default of its file.
+ * `--backend docker` in containers. Export it as the default of its file.
  *
  * By default it has three nodes `n1`, `n2`, `n3`, and is ready when they all run. Each data type in `claims` gets a client
  * that sends `{ type: f, key, value }` and expects `{ type: f + '_ok', value, in_reply_to }`, or a `refusal`.

@@ -1,0 +1,123 @@
+/**
+ * What every backend implements. A backend runs the nodes of a system: in containers, in the simulation, on virtual time, as
+ * plain processes, or not at all because they already run. `choose.ts` picks one, and `cluster.ts` describes what it starts.
+ */
+import type { BackendName, BackendTraits } from '../../results/backends.ts'
+import type { RunRecord, RunSpec, SystemSpec } from '../../results/run.ts'
+import type { RunParameters } from '../../results/run-parameters.ts'
+import type { Catalog } from '../base/catalog.ts'
+import type { Ability } from '../plugin/capabilities/abilities.ts'
+import type { ClusterNode } from '../plugin/members.ts'
+import type { System } from '../plugin/system.ts'
+import type {
+  CleanReport,
+  ClusterRequest,
+  ClusterStarter,
+  Environment,
+  RunningCluster,
+  SupportCheck,
+} from './cluster.ts'
+import type { RunControls, ShellRequest, StoppedRun } from './controls.ts'
+import type { ProgramRun } from './shared/maelstrom/processes.ts'
+
+/**
+ * Tells another process how to load a system. Without `data`, the system is the default export of `file`. With `data`, that
+ * export is a function, which is called with `data` and the catalog.
+ */
+export interface SystemSource {
+  readonly file: string
+  readonly data?: object
+  /** The name of the client protocol that the catalog must include. */
+  readonly protocol?: string
+}
+
+/** Servers that already run. */
+export interface RunningHosts {
+  readonly nodes: readonly ClusterNode[]
+  /** Removes the data that a run has written to a node. */
+  removeData(cluster: RunningCluster, node: ClusterNode): Promise<void>
+}
+
+/** The system under test. It has exactly one of `source`, `program` and `hosts`. */
+export interface Target {
+  /** Stored with each run, so that another process can load the same system. */
+  readonly spec: SystemSpec
+  readonly system: System
+  /** The caller's catalog, with this system added. */
+  readonly catalog: Catalog
+  /** Present if the nodes come from container images, or from a reference system. */
+  readonly source?: SystemSource
+  /** Present for `--program`. Describes the program's nodes in one run. */
+  readonly program?: (run: RunRecord) => ProgramRun
+  /** Present for `--hosts`. */
+  readonly hosts?: RunningHosts
+}
+
+/** What a user wants to run. Before a run is planned, only the target and the named faults are known. */
+export interface Demand extends Partial<Pick<RunSpec, 'faults' | 'nodes' | 'schedule'>> {
+  readonly target: Target
+}
+
+export interface ProbeRequest {
+  /** Whether the runs need more than programs do. */
+  readonly hasServers: boolean
+  /** If given, the backend first builds what it needs to try its abilities. */
+  readonly building?: Pick<ClusterRequest, 'progress' | 'signal'>
+}
+
+export interface OpenOptions {
+  readonly controls: RunControls
+  /** Given in a search. Wraps a starter so that consecutive runs share their cluster where that is safe. */
+  readonly reuse?: ((starter: ClusterStarter) => ClusterStarter) | undefined
+  /** Returns the end of an error message that names another backend for this run; empty if there is none. */
+  advise(): string
+}
+
+export interface CleanOptions {
+  /** Also removes the runs of other live processes. */
+  readonly all: boolean
+  /** Also removes what was kept on purpose: clusters that were left running, and caches. */
+  readonly kept?: boolean
+}
+
+/** A duration of `overheadMs` + time limit / `speed`. */
+interface DurationEstimate {
+  readonly overheadMs: number
+  readonly speed: number
+}
+
+/** A backend's module is small, and loads the code that runs nodes only when it is needed. */
+export interface Backend extends BackendTraits {
+  readonly name: BackendName
+  /** The usual duration of a run. */
+  readonly cost: DurationEstimate
+  /** After this time a run counts as stuck. The overhead must allow for building images in the first run. */
+  readonly deadline: DurationEstimate
+  /** The default time limits of a hunt: for the whole search, for minimizing a violation, and for each run. */
+  readonly hunt: {
+    readonly budgetMs: number
+    readonly shrinkMs: number
+    readonly timeLimitS: number
+  }
+  /** Defaults that differ from those in `results/run-parameters.ts`. */
+  defaults?(target: Target): Partial<RunParameters>
+  /** The abilities that faults can use on this target, if the host allows them too. */
+  listAbilities(target: Pick<Target, 'program'>): readonly Ability[]
+  /**
+   * Says why no host could run this here, without looking at the host or starting anything.
+   * @returns a sentence without its subject, such as "cannot simulate etcd"; undefined if the backend accepts
+   */
+  refuse(demand: Demand): string | undefined
+  /** Checks this host. A `missing` check rules out every run, and a `limited` one rules out the ability of its name. */
+  probe(request: ProbeRequest): Promise<readonly SupportCheck[]>
+  /** The thorough checks of `schism doctor`. Absent if the backend needs nothing from the host. */
+  examine?(context: Pick<ClusterRequest, 'progress' | 'signal'>): Promise<readonly SupportCheck[]>
+  /** Prepares a run that the backend has accepted. @throws EnvironmentError if this host cannot run it */
+  open(run: RunRecord, target: Target, options: OpenOptions): Promise<Environment>
+  /** Opens a shell beside the nodes of a stopped run. Present if `isInspectable`. @returns the shell's exit code */
+  openShell?(stopped: StoppedRun, request: ShellRequest): Promise<number>
+  /** Removes what dead processes have left on this host. @throws EnvironmentError naming what could not be removed */
+  clean(options: CleanOptions): Promise<Partial<CleanReport>>
+}
+
+export const MINUTE_MS = 60_000

@@ -1,0 +1,91 @@
+/**
+ * Chooses the backend of a run. The advice after a refusal comes from asking the other backends, so it never leads to a
+ * second refusal.
+ */
+import type { BackendName } from '../../results/backends.ts'
+import type { RunRecord } from '../../results/run.ts'
+import { UsageError } from '../base/errors.ts'
+import type { Backend, Demand, OpenOptions, Target } from './backend.ts'
+import type { Environment } from './cluster.ts'
+import { backends, findObstacle } from './index.ts'
+
+export interface Preferences {
+  /** The value of `--backend`, if given. */
+  readonly asked?: BackendName | undefined
+  /** Whether the simulation should come before containers. Called only if the system can be simulated. */
+  readonly prefersSimulation?: () => boolean | Promise<boolean>
+  /** Receives the reason if the usual backend is passed over. */
+  readonly remark?: (line: string) => void
+}
+
+/** The backends that accept a demand, in order of preference. */
+export const listAccepting = (demand: Demand): readonly Backend[] =>
+  Object.values(backends).filter((backend) => backend.refuse(demand) === undefined)
+
+/** The best other backend that accepts a demand. */
+export const findAlternative = (demand: Demand, backend: BackendName): BackendName | undefined =>
+  listAccepting(demand).find(({ name }) => name !== backend)?.name
+
+const advise = (demand: Demand, backend: BackendName): string => {
+  const other = findAlternative(demand, backend)
+  if (other === undefined) return ''
+  // `--hosts` implies its backend, so the option has no such value.
+  return backends[other].isExternal ? '; leave --backend out' : `; use --backend ${other}`
+}
+
+/** @throws UsageError with the reason and an alternative, if the backend refuses */
+export const requireAccepted = (demand: Demand, backend: BackendName): void => {
+  const refusal = backends[backend].refuse(demand)
+  if (refusal !== undefined)
+    throw new UsageError(`--backend ${backend}: ${refusal}${advise(demand, backend)}`)
+}
+
+/**
+ * Returns the backend that the user has asked for, or else the first one that accepts.
+ * @throws UsageError if that backend refuses, or if all do
+ */
+export const chooseBackend = async (
+  demand: Demand,
+  { asked, prefersSimulation, remark }: Preferences = {},
+): Promise<BackendName> => {
+  if (asked !== undefined) {
+    requireAccepted(demand, asked)
+    return asked
+  }
+  const { target } = demand
+  const isSimulated = backends.sim.refuse({ target }) === undefined && (await prefersSimulation?.())
+  const order = new Set([...(isSimulated ? [backends.sim] : []), ...Object.values(backends)])
+  const findFirst = (wanted: Demand) => [...order].find((one) => one.refuse(wanted) === undefined)
+  const usual = findFirst({ target })!
+  const first = findFirst(demand) ?? usual
+  requireAccepted(demand, first.name)
+  if (first !== usual)
+    remark?.(`using --backend ${first.name}: ${usual.name} ${usual.refuse(demand)}`)
+  // Servers need the container engine on every backend, so only a program can move to one that needs less from the host.
+  const second = target.program && findAlternative(demand, first.name)
+  const obstacle = second && (await findObstacle(first, { hasServers: false }))
+  if (second === undefined || obstacle === undefined) return first.name
+  remark?.(`running in real time: ${obstacle}`)
+  return second
+}
+
+/** The demand of a planned run. */
+export const toDemand = ({ nodes, schedule }: RunRecord, target: Target): Demand => ({
+  target,
+  nodes,
+  schedule,
+})
+
+/** Prepares a run on its backend. @throws UsageError if the backend refuses; EnvironmentError if this host cannot run it */
+export const openBackend = async (
+  run: RunRecord,
+  target: Target,
+  options: Omit<OpenOptions, 'advise'>,
+): Promise<Environment> => {
+  const demand = toDemand(run, target)
+  requireAccepted(demand, run.backend)
+  return backends[run.backend].open(run, target, {
+    ...options,
+    advise: () => advise(demand, run.backend),
+  })
+}

@@ -1,0 +1,32 @@
+/** The ways to look inside a run on virtual time. None of them changes the run before it triggers. */
+
+export interface RunControls {
+  /** The file that gets one line for each system call that the supervisor schedules. */
+  readonly traceFile?: string
+  /** From this time on, the order of the threads and the fate of messages follow another seed. */
+  readonly branch?: { readonly atNs: number; readonly seed: number }
+  /** Stops all nodes at this time, and calls `visit`. The run cannot go on afterwards. */
+  readonly stop?: { readonly atNs: number; visit(run: StoppedRun): Promise<void> }
+}
+
+export interface StoppedRun {
+  readonly nodes: readonly StoppedNode[]
+  saveLogs(folder: string): Promise<void>
+}
+
+export interface StoppedNode {
+  readonly name: string
+  /** A path on this host under which the node's files are visible during the visit. */
+  readonly folder: string
+  /** The IDs of its processes on this host, the oldest first. They are stopped, and a debugger can attach to them. */
+  readonly pids: readonly number[]
+}
+
+export interface ShellRequest {
+  /** A new folder, in which the shell finds the nodes' files, logs and processes. */
+  readonly folder: string
+  /** Without a command, the shell is interactive. */
+  readonly command: string | undefined
+  readonly printLine: (line: string) => void
+  readonly signal: AbortSignal
+}

@@ -1,0 +1,49 @@
+/** `--backend docker`: unmodified images in containers, in real time. */
+import { backendTraits } from '../../../results/backends.ts'
+import { EnvironmentError } from '../../base/errors.ts'
+import { type Ability, abilities } from '../../plugin/capabilities/abilities.ts'
+import { type Backend, MINUTE_MS } from '../backend.ts'
+import { realEnvironment } from '../cluster.ts'
+import { refuseFaults, refuseTarget } from '../needs.ts'
+
+/** Only a tracer can stop a node at a system call. */
+const ABILITIES = (Object.keys(abilities) as Ability[]).filter((one) => one !== 'breakpoint')
+
+const load = async () => (await import('./docker.ts')).dockerCluster
+
+/** A probe starts a container, so a process repeats it before a run only until it has passed once. */
+let hasPassed = false
+
+const probe: Backend['probe'] = async ({ building }) => {
+  const checks = await (await load()).support(building)
+  hasPassed = checks.every(({ state }) => state !== 'missing')
+  return checks
+}
+
+/** @throws EnvironmentError with the fix, if no cluster can run here */
+const requireEngine = async (): Promise<void> => {
+  const checks = hasPassed ? [] : await probe({ hasServers: true })
+  const missing = checks.find(({ state }) => state === 'missing')
+  if (missing !== undefined) throw new EnvironmentError(missing.says)
+}
+
+export const dockerBackend: Backend = {
+  ...backendTraits.docker,
+  name: 'docker',
+  cost: { overheadMs: 20_000, speed: 1 },
+  deadline: { overheadMs: 30 * MINUTE_MS, speed: 1 / 2 },
+  hunt: { budgetMs: 10 * MINUTE_MS, shrinkMs: 5 * MINUTE_MS, timeLimitS: 20 },
+  listAbilities: () => ABILITIES,
+  refuse: (demand) =>
+    demand.target.source
+      ? refuseFaults(demand, ABILITIES, 'log lines')
+      : refuseTarget(demand.target),
+  probe,
+  examine: async (context) => (await import('./examine.ts')).examineEngine(context),
+  open: async (_run, _target, { reuse }) => {
+    await requireEngine()
+    const starter = await load()
+    return realEnvironment(reuse?.(starter) ?? starter)
+  },
+  clean: async (options) => (await load()).clean(options),
+}

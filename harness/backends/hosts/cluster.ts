@@ -1,0 +1,56 @@
+/** A cluster of servers that already run. Each run uses its own namespace, because the servers hold other data too. */
+import { createHash } from 'node:crypto'
+import { milliseconds, realClock, sleep } from '../../base/clock.ts'
+import {
+  BrokenClient,
+  EnvironmentError,
+  messageOf,
+  NotReady,
+  UsageError,
+} from '../../base/errors.ts'
+import type { RunningHosts } from '../backend.ts'
+import type { ClusterRequest, RunningCluster } from '../cluster.ts'
+
+/** The timeout of the first readiness check, and the polling interval, in ms. */
+const FIRST_ANSWER_MS = 10_000
+const POLL_MS = 200
+
+export const connectToHosts = (
+  { system, runId, progress }: ClusterRequest,
+  { nodes, removeData }: RunningHosts,
+): RunningCluster => {
+  const clock = realClock()
+  const namespace = `schism_${createHash('sha256').update(runId).digest('hex').slice(0, 12)}`
+  progress(`the data of this run has the name ${namespace}`)
+  let wasReady = false
+  const cluster: RunningCluster = {
+    nodes,
+    facts: { cluster: 'already running', namespace },
+    uptimeMs: () => clock.now() / 1e6,
+    sleep: (ms, signal) => sleep(clock, milliseconds(ms), signal),
+    exec: () => Promise.reject(new EnvironmentError('schism runs no commands on your hosts')),
+    primaries: async () => (await system.primaries?.(cluster, new AbortController().signal)) ?? [],
+    awaitReady: async (deadlineMs, signal) => {
+      const deadline = cluster.uptimeMs() + (wasReady ? deadlineMs : FIRST_ANSWER_MS)
+      for (; !signal.aborted; await cluster.sleep(POLL_MS, signal))
+        try {
+          await system.ready(cluster, signal)
+          wasReady = true
+          return
+        } catch (error) {
+          const reason = messageOf(error)
+          if (error instanceof UsageError || error instanceof BrokenClient)
+            throw new EnvironmentError(`not ready: ${reason}`)
+          if (cluster.uptimeMs() > deadline) throw new NotReady(`not ready: ${reason}`, reason)
+        }
+    },
+    saveLogs: async () => {},
+    down: async () => {
+      for (const node of nodes)
+        await removeData(cluster, node).catch((error: unknown) => {
+          if (wasReady) progress(`${node.name}: cannot remove ${namespace}: ${messageOf(error)}`)
+        })
+    },
+  }
+  return cluster
+}

@@ -1,0 +1,62 @@
+/** `--backend lockstep`: unmodified programs and servers under the supervisor, on virtual time. */
+import { backendTraits } from '../../../results/backends.ts'
+import { EnvironmentError } from '../../base/errors.ts'
+import { cleanTempFolders } from '../../base/temp-folder.ts'
+import { type Backend, MINUTE_MS } from '../backend.ts'
+import type { Environment } from '../cluster.ts'
+import { listLockstepAbilities, refuseLockstep } from './support.ts'
+
+const probe: Backend['probe'] = async ({ hasServers }) => {
+  const { whyNoLockstep, whyNoLockstepServers } = await import('./environment.ts')
+  const why = await (hasServers ? whyNoLockstepServers : whyNoLockstep)()
+  return why === undefined
+    ? []
+    : [{ name: 'lockstep', state: 'missing', says: `virtual time ${why}` }]
+}
+
+/** Names another backend if a cluster turns out to need something that the supervisor lacks. */
+const withAdvice = (environment: Environment, advise: () => string): Environment => ({
+  ...environment,
+  up: (request) =>
+    environment.up(request).catch((error: unknown) => {
+      if (!(error instanceof EnvironmentError) || error.kind !== 'unsupported') throw error
+      throw new EnvironmentError(`${error.message}${advise()}`, error.kind)
+    }),
+})
+
+export const lockstepBackend: Backend = {
+  ...backendTraits.lockstep,
+  name: 'lockstep',
+  cost: { overheadMs: 1000, speed: 5 },
+  deadline: { overheadMs: 10 * MINUTE_MS, speed: 1 / 30 },
+  hunt: { budgetMs: 2 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 20 },
+  // Each operation stops a server about a hundred times, so a busy cluster is slower than real time.
+  defaults: ({ program }) => (program ? {} : { rate: 50 }),
+  listAbilities: listLockstepAbilities,
+  refuse: refuseLockstep,
+  probe,
+  examine: async () => [await (await import('./environment.ts')).checkLockstep()],
+  open: async (run, { source, program }, { controls, advise }) => {
+    const [missing] = await probe({ hasServers: program === undefined })
+    if (missing !== undefined) throw new EnvironmentError(`${missing.says}${advise()}`)
+    const { seed, timeLimitS } = run
+    const settings = { seed, timeLimitS, controls, advise }
+    if (program !== undefined)
+      return (await import('./programs.ts')).lockstepProgramEnvironment(program(run), settings)
+    const { lockstepServerEnvironment } = await import('./servers/environment.ts')
+    return withAdvice(await lockstepServerEnvironment(source!, settings), advise)
+  },
+  openShell: async (stopped, { folder, command, printLine, signal }) => {
+    const { createStopFolder, runShell } = await import('./stop-folder.ts')
+    await createStopFolder(folder, stopped)
+    if (command === undefined)
+      printLine(
+        'All nodes are stopped. Try "cat processes", "ls logs NODE/files" or "gdb -x NODE/gdb"; "exit" ends the run.',
+      )
+    return runShell(command, folder, signal)
+  },
+  clean: async ({ all, kept }) => ({
+    folders: await cleanTempFolders(all),
+    cacheEntries: kept ? (await import('./servers/cache.ts')).cleanCache() : [],
+  }),
+}

@@ -1,0 +1,102 @@
+/** The systems and the faults that `--backend lockstep` supports. Everything else is refused before a run starts. */
+import type { Ability } from '../../plugin/capabilities/abilities.ts'
+import type { ClockScope } from '../../plugin/capabilities/clocks.ts'
+import type { ContainerSettings } from '../../plugin/container.ts'
+import type { Demand, Target } from '../backend.ts'
+import { refuseFaults, refuseTarget } from '../needs.ts'
+import { processAbilities } from '../shared/maelstrom/abilities.ts'
+import { listPlaceholderSpecs } from '../shared/placeholder-specs.ts'
+
+/**
+ * A system can repeat exactly and still behave wrongly under the supervisor. So a built-in system is listed only if its runs
+ * agree with those in containers, which `agreement.lockstep.docker.test.ts` tests.
+ */
+export const LOCKSTEP_SYSTEMS: readonly string[] = [
+  'bullmq',
+  'bullmq-postgres',
+  'dbos',
+  'etcd',
+  'garage',
+  'graphile-worker',
+  'nats',
+  'node-redlock',
+  'openworkflow',
+  'pg-boss',
+  'postgres',
+  'proper-lockfile',
+  'redis-cluster',
+  'redis-semaphore',
+  'redis-sentinel',
+  'seaweedfs',
+  'valkey',
+  'zookeeper',
+]
+
+/** The supervisor has 254 addresses, and a real system also needs some for its helpers and its clients. */
+const MAX_NODES = 200
+
+/** With one of these, the supervisor must follow the writes to the nodes' data folders. */
+export const DISK_ABILITIES: readonly Ability[] = ['volume', 'disk-rate', 'breakpoint']
+
+/** The supervisor carries the connections of servers as streams, so it has no faults on single packets. */
+const serverAbilities: readonly Ability[] = [
+  'partition',
+  'hold',
+  'delay',
+  'reset',
+  'processes',
+  'signals',
+  'freezer',
+]
+
+export const listLockstepAbilities = ({ program }: Pick<Target, 'program'>): readonly Ability[] => [
+  ...(program ? processAbilities : serverAbilities),
+  'clock',
+  ...DISK_ABILITIES,
+]
+
+/** Refuses a node that would behave differently without one of its settings. */
+export const refuseSettings = (
+  node: string,
+  { openInput, readOnly }: ContainerSettings = {},
+): string | undefined => {
+  if (openInput) return `cannot keep the standard input of ${node} open`
+  return readOnly ? `cannot make the files of ${node} read-only` : undefined
+}
+
+/** The supervisor knows only whole nodes, and its timers depend on the monotonic clock. */
+export const refuseClockScope = (scope: ClockScope): string | undefined =>
+  scope.monotonic || scope.process !== undefined
+    ? 'skews only the wall clock of a whole node, so a plan can have neither `monotonic` nor `process`'
+    : undefined
+
+const refuseServers = ({ target, nodes }: Demand): string | undefined => {
+  const { spec, system, source } = target
+  if (spec.userSystem === undefined)
+    return LOCKSTEP_SYSTEMS.includes(spec.system) ? undefined : refuseTarget(target)
+  if (source?.protocol === 'stdio')
+    return 'cannot be combined with --client stdio, because the clients cannot reach the host'
+  const members = [...system.members(nodes ?? system.sizes.default), ...(system.helpers ?? [])]
+  const network = system.network?.(members)
+  if (network?.ipv6) return 'cannot give nodes IPv6 addresses'
+  if (Object.values(network?.fixed ?? {}).some(({ ipv4 }) => ipv4 !== undefined))
+    return 'cannot give nodes fixed addresses'
+  return [...listPlaceholderSpecs(system)]
+    .map(([name, { settings }]) => refuseSettings(name, settings))
+    .find(Boolean)
+}
+
+export const refuseLockstep = (demand: Demand): string | undefined => {
+  const { target, nodes = 1, schedule } = demand
+  if (target.hosts !== undefined) return refuseTarget(target)
+  if (nodes > MAX_NODES) return `runs at most ${MAX_NODES} nodes`
+  const sight = target.program ? 'messages' : 'log lines'
+  return (
+    (target.program ? undefined : refuseServers(demand)) ??
+    refuseFaults(demand, listLockstepAbilities(target), sight) ??
+    schedule?.episodes
+      .filter(({ fault }) => target.catalog.faults.get(fault)?.needs.includes('clock'))
+      .map(({ plan }) => refuseClockScope(Object(plan)))
+      .find(Boolean)
+  )
+}

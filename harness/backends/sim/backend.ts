@@ -1,0 +1,42 @@
+/** `--backend sim`: the programs of a reference system inside this process, on virtual time. */
+import { backendTraits } from '../../../results/backends.ts'
+import type { Ability } from '../../plugin/capabilities/abilities.ts'
+import { type Backend, MINUTE_MS } from '../backend.ts'
+import { refuseFaults, refuseTarget } from '../needs.ts'
+
+/** Faults on files, resource limits and TCP connections need real processes. */
+const ABILITIES: readonly Ability[] = [
+  'partition',
+  'hold',
+  'loss',
+  'delay',
+  'duplicate',
+  'reorder',
+  'corrupt',
+  'rate',
+  'processes',
+  'freezer',
+  'clock',
+  'volume',
+  'disk-rate',
+  'membership',
+]
+
+export const simBackend: Backend = {
+  ...backendTraits.sim,
+  name: 'sim',
+  cost: { overheadMs: 500, speed: 20 },
+  deadline: { overheadMs: 2 * MINUTE_MS, speed: 1 / 2 },
+  hunt: { budgetMs: MINUTE_MS, shrinkMs: MINUTE_MS, timeLimitS: 10 },
+  listAbilities: () => ABILITIES,
+  refuse: (demand) => {
+    const { source, system, spec } = demand.target
+    if (source === undefined) return refuseTarget(demand.target)
+    if (system.program === undefined)
+      return `cannot simulate ${spec.system}, only the reference systems in "schism list" and those from defineSimulation`
+    return refuseFaults(demand, ABILITIES, 'unsynced writes')
+  },
+  probe: async () => [],
+  open: async (run) => (await import('./sim.ts')).simulatedEnvironment(run),
+  clean: async () => ({}),
+}

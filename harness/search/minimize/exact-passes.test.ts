@@ -1,0 +1,62 @@
+import { expect, test } from 'vitest'
+import type { RunRecord } from '../../../results/run.ts'
+import { loadCatalog } from '../../base/catalog.ts'
+import { planRun } from '../../run/plan.ts'
+import { minimizeWith } from '../../testing/minimizer.ts'
+import { exactStrategy } from './exact-passes.ts'
+import { withCalls } from './reductions.ts'
+import type { Violation } from './violation.ts'
+
+const catalog = await loadCatalog()
+const planned = planRun(
+  { system: 'etcd', workload: 'register', options: {}, seed: 1, nodes: 3, faults: [] },
+  catalog,
+)
+
+/**
+ * Minimizes a run of 200 writes, `gapS` seconds apart. The writes of 40 and 41 form the proof. Returns the values that
+ * remain.
+ */
+const minimize = async (
+  gapS: number,
+  maxRuns: number,
+  shows: (values: readonly unknown[], seed: number) => boolean,
+) => {
+  const valuesOf = (run: RunRecord) => run.schedule.calls!.map(({ value }) => value)
+  const toViolation = (run: RunRecord) => {
+    const calls = run.schedule.calls!.map((call) => ({ ...call, index: call.value }))
+    return {
+      run,
+      calls,
+      executed: [],
+      anomaly: { ops: [40, 41] },
+    } as unknown as Violation
+  }
+  const writes = Array.from({ length: 200 }, (_, value) => ({
+    at: value * gapS,
+    thread: value % 5,
+    f: 'write',
+    key: 0,
+    value,
+  }))
+  const { smallest } = await minimizeWith(exactStrategy, toViolation(withCalls(planned, writes)), {
+    catalog,
+    maxRuns,
+    show: (one) => {
+      const values = valuesOf(one)
+      return values.includes(40) && values.includes(41) && shows(values, one.seed)
+        ? toViolation(one)
+        : undefined
+    },
+  })
+  return valuesOf(smallest.run)
+}
+
+test('drops the calls after the proof within a few runs', async () => {
+  expect(await minimize(0.1, 6, (values) => values.includes(0))).toHaveLength(42)
+})
+
+test('tries other seeds for a race before it spends its runs on large candidates', async () => {
+  const shows = (values: readonly unknown[], seed: number) => values.length === 200 || seed !== 1
+  expect((await minimize(0.005, 10, shows)).length).toBeLessThanOrEqual(10)
+})

@@ -1,0 +1,207 @@
+/**
+ * Passes for runs that are deterministic but take seconds, as on virtual time. Each candidate runs once, several at a
+ * time. The smallest candidates come first, because they run fastest and gain the most.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { RunRecord } from '../../../results/run.ts'
+import type { PlannedCall } from '../../../results/schedule.ts'
+import type { Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
+import {
+  findProofCalls,
+  findSetupCalls,
+  replaceTriggers,
+  shorterFaults,
+  shorterGaps,
+  withCalls,
+  withEpisodes,
+  withoutInitialDelay,
+  withSetupCall,
+} from './reductions.ts'
+import { measureRunSize, sizeScore, TARGET_SIZE } from './size.ts'
+import type { Violation } from './violation.ts'
+
+const MOST_EPISODES = 2
+/** If the run stays large, candidates are tried with up to this many seeds, each of which perturbs the timing differently. */
+const MAX_SEEDS = 16
+const RACE_SEEDS = 8
+
+type CandidateGenerator = (found: Violation) => readonly RunRecord[]
+
+/**
+ * Runs the candidates that `steps` generate, and keeps the first smaller one that reproduces the anomaly.
+ * @param seedOffset is added to the seed, to change the timing
+ */
+const keepFirstOf = (
+  minimizer: Minimizer,
+  steps: readonly CandidateGenerator[],
+  seedOffset: number,
+) => {
+  const scripted = toScript(minimizer.best)
+  const seeded = { ...scripted, run: { ...scripted.run, seed: scripted.run.seed + seedOffset } }
+  const runs = steps.flatMap((step) => step(seeded))
+  const distinct = new Map(runs.map((run) => [JSON.stringify([run.seed, run.schedule]), run]))
+  return minimizer.keepFirst(distinct.values())
+}
+
+const removeCallsAndFaults: MinimizerPass = async (minimizer) => {
+  const steps = [
+    keepProof(0),
+    isolateRace,
+    keepProof(TARGET_SIZE.operations),
+    removeLaterCalls,
+    keepProof(32, 128),
+    removeEpisodes,
+    reseedRace,
+    removeCalls,
+  ]
+  for (let offset = 0; offset < MAX_SEEDS && !minimizer.isOver(); offset++) {
+    while (await keepFirstOf(minimizer, steps, offset));
+    const { operations, episodes } = measureRunSize(minimizer.best)
+    if (operations <= TARGET_SIZE.operations && episodes <= MOST_EPISODES) break
+  }
+}
+
+const shorten: MinimizerPass = async (minimizer) => {
+  while (await keepFirstOf(minimizer, [shortenTimes], 0));
+}
+
+export const exactStrategy: MinimizerStrategy = {
+  passes: [removeCallsAndFaults, shorten],
+  isRuledOut: (candidate, failed) => isPartOf(candidate, failed),
+  isSmaller: (found, best) => sizeScore(found) < sizeScore(best),
+}
+
+/** Whether a run has the same faults as `other` and a subset of its calls. Such a run is skipped if `other` was valid. */
+const isPartOf = ({ seed, schedule }: RunRecord, other: RunRecord): boolean => {
+  if (seed !== other.seed || !isDeepStrictEqual(schedule.episodes, other.schedule.episodes))
+    return false
+  const calls = new Set(other.schedule.calls!.map((call) => JSON.stringify(call)))
+  return schedule.calls!.every((call) => calls.has(JSON.stringify(call)))
+}
+
+/** The same run with the recorded calls instead of the workload, and with times instead of triggers. */
+const toScript = (found: Violation): Violation => {
+  const [timed = found.run] = replaceTriggers(found.run, found.executed)
+  // Use each call's planned time. Calls start slightly late, so recorded times would drift further with every candidate.
+  const planned = [...(timed.schedule.calls ?? [])]
+  const calls = found.calls.map((call) => {
+    const place = planned.findIndex(({ thread }) => thread === call.thread)
+    return place === -1 ? call : { ...call, at: planned.splice(place, 1)[0]!.at }
+  })
+  return { ...found, calls, run: withCalls(timed, calls) }
+}
+
+/**
+ * Keeps the calls of the proof, and adds the nearest other calls up to each size. Tries each size first with only the faults
+ * that are active around that time, then with all faults.
+ */
+const keepProof =
+  (...sizes: readonly number[]): CandidateGenerator =>
+  (found) => {
+    const { run, calls } = found
+    const all = findProofCalls(found)
+    const proving =
+      all.length > TARGET_SIZE.operations ? all.slice(-TARGET_SIZE.operations / 2) : all
+    const distance = ({ at, key }: PlannedCall): number =>
+      Math.min(...proving.map((one) => Math.abs(one.at - at) * (one.key === key ? 1 : 10)))
+    const nearest = calls.toSorted((a, b) => distance(a) - distance(b))
+    return sizes
+      .map((size) => Math.max(size, proving.length))
+      .filter((count) => count > 0 && count < calls.length)
+      .flatMap((count) => {
+        const some = nearest.slice(0, count).toSorted((a, b) => a.at - b.at)
+        const fewer = withCalls(run, some)
+        const during = run.schedule.episodes.filter(
+          ({ at = 0, for: length }) => at <= some.at(-1)!.at + 1 && at + length >= some[0]!.at - 1,
+        )
+        return [withoutInitialDelay(withEpisodes(fewer, during)), fewer]
+      })
+      .map((candidate) => withSetupCall(candidate, findSetupCalls(calls)))
+  }
+
+/** Calls that begin within this many seconds of each other may race. Calls that are `APART_S` seconds apart do not. */
+const RACE_S = 0.02
+const APART_S = 0.1
+
+/**
+ * In a busy run, two calls of the proof race by chance. These variants make each such pair race on purpose, and move the
+ * other calls out of the way. Both clients read first, so that opening a connection does not delay the racing calls.
+ */
+const isolateRace: CandidateGenerator = (found) => {
+  const { run, calls } = found
+  const proving = findProofCalls(found)
+  if (calls.length <= TARGET_SIZE.operations || proving.length > TARGET_SIZE.operations - 2)
+    return []
+  const read = calls.find(({ f }) => f === 'read')
+  return [0, 1].flatMap((kept) =>
+    proving
+      .slice(1)
+      .flatMap((second, place) => {
+        const first = proving[place]!
+        if (first.thread === second.thread || second.at - first.at > RACE_S) return []
+        const meeting = Math.max(first.at, (place + 2) * APART_S)
+        const moved = proving.map((call, nth) => {
+          const offset = call.at - first.at
+          return {
+            ...call,
+            at: meeting + (call === second ? kept * offset : offset + (nth - place) * APART_S),
+          }
+        })
+        const opening = read
+          ? [first, second].map(({ thread }) => ({ ...read, thread, at: moved[0]!.at - APART_S }))
+          : []
+        const all = [...opening, ...moved].map((call) => ({ ...call, at: Math.max(0, call.at) }))
+        return [withSetupCall(withoutInitialDelay(withCalls(run, all)), findSetupCalls(calls))]
+      })
+      .reverse(),
+  )
+}
+
+/** Retries the small race candidates with other seeds, and so other delays. They run faster than large ones, and gain more. */
+const reseedRace: CandidateGenerator = (found) => {
+  const isolated = isolateRace(found)
+  // Skip this step for runs with faults, where calls that are close together are probably a coincidence.
+  if (isolated.length === 0 || found.run.schedule.episodes.length > 0) return []
+  const runs = [...isolated, ...keepProof(TARGET_SIZE.operations)(found).slice(0, 1)]
+  return Array.from({ length: RACE_SEEDS }, (_, nth) =>
+    runs.map((run) => ({ ...run, seed: run.seed + (nth + 1) * MAX_SEEDS })),
+  ).flat()
+}
+
+/** Drops the calls that begin after the last call of the proof, because they rarely cause the violation. */
+const removeLaterCalls: CandidateGenerator = (found) => {
+  const lastS = Math.max(...findProofCalls(found).map(({ at }) => at))
+  const earlier = found.calls.filter(({ at }) => at <= lastS)
+  return earlier.length > 0 && earlier.length < found.calls.length
+    ? [withCalls(found.run, earlier)]
+    : []
+}
+
+/** The list without one half, without one quarter, and so on, for at most `maxParts` parts. */
+const withoutParts = <T>(list: readonly T[], maxParts: number): readonly (readonly T[])[] =>
+  [2, 4, 8, 16]
+    .filter((parts) => parts <= maxParts)
+    .flatMap((parts) => {
+      const size = Math.ceil(list.length / parts)
+      return list.flatMap((_, at) => (at % size === 0 ? [list.toSpliced(at, size)] : []))
+    })
+
+const removeEpisodes: CandidateGenerator = ({ run }) =>
+  withoutParts(run.schedule.episodes, 16).map((episodes) => withEpisodes(run, episodes))
+
+/** Generates candidates with chunks of calls removed. If the proof has at most three calls, they are always kept. */
+const removeCalls: CandidateGenerator = (found) => {
+  const { run, calls } = found
+  const proving = findProofCalls(found)
+  const needed = proving.length <= 3 ? proving : []
+  const others = calls.filter((call) => !needed.includes(call))
+  return withoutParts(others, calls.length > TARGET_SIZE.operations ? 8 : 4)
+    .map((kept) => calls.filter((call) => kept.includes(call) || needed.includes(call)))
+    .map((kept) => withCalls(run, kept))
+}
+
+/** Generates candidates with shorter delays and faults. Only those that lower the time limit are worth a run. */
+const shortenTimes: CandidateGenerator = ({ run }) =>
+  [withoutInitialDelay(run), ...shorterFaults(run), ...shorterGaps(run).slice(0, 2)].filter(
+    ({ timeLimitS }) => timeLimitS < run.timeLimitS,
+  )

@@ -1,0 +1,54 @@
+/**
+ * The backends by name, with the traits that a reader of a stored run needs. What a backend does is in `harness/backends/`.
+ * Code asks for a trait and never compares a name, so that a new backend needs no edits elsewhere.
+ */
+
+export const backendNames = ['docker', 'sim', 'lockstep', 'programs', 'hosts'] as const
+export type BackendName = (typeof backendNames)[number]
+
+export interface BackendTraits {
+  /** Describes the backend in messages, where it follows the words "can run". */
+  readonly label: string
+  /** Whether the same specification always gives the same history. Such runs do not disturb each other. */
+  readonly isDeterministic: boolean
+  /** Whether a run takes milliseconds and needs no files, so that a search can afford thousands. */
+  readonly isInMemory?: true
+  /** Whether a replay can stop at an instant, branch from it, and trace system calls. */
+  readonly isInspectable?: true
+  /** Whether it can run servers from their container images. */
+  readonly runsImages?: true
+  /** Whether the nodes are containers. A fault then takes a moment to act, and the nodes can outlive the run. */
+  readonly hasContainers?: true
+  /** Whether every run executes a user's program on the host. */
+  readonly runsOnlyPrograms?: true
+  /** Whether somebody else has started the nodes. All runs then share them, and must take turns. */
+  readonly isExternal?: true
+}
+
+export const backendTraits: Readonly<Record<BackendName, BackendTraits>> = {
+  docker: { label: 'containers', isDeterministic: false, runsImages: true, hasContainers: true },
+  sim: { label: 'simulations', isDeterministic: true, isInMemory: true },
+  lockstep: {
+    label: 'processes on virtual time',
+    isDeterministic: true,
+    isInspectable: true,
+    runsImages: true,
+  },
+  programs: { label: 'programs', isDeterministic: false, runsOnlyPrograms: true },
+  hosts: { label: 'tests of hosts', isDeterministic: false, isExternal: true },
+}
+
+/** Renames the field `cluster`, as earlier versions called it, to `backend`. Returns any other value unchanged. */
+export const renameClusterField = (value: unknown): unknown => {
+  if (typeof value !== 'object' || value === null) return value
+  if (!('cluster' in value) || 'backend' in value) return value
+  const { cluster, ...rest } = value
+  return { ...rest, backend: cluster }
+}
+
+/** Updates a stored run or finding. Runs of the former virtual machine move to `docker`, which runs the same containers. */
+export const upgradeStoredRun = (value: unknown): unknown => {
+  const renamed = renameClusterField(value)
+  const { machine, ...rest } = Object(renamed)
+  return machine !== undefined || rest.backend === 'vm' ? { ...rest, backend: 'docker' } : renamed
+}
