@@ -136,6 +136,13 @@ test('a session first retries a run that failed, with its own command-line optio
   expect(toSpec(retried!)).toEqual({ ...toSpec(failed), options })
 })
 
+test('the repetitions of a finding load the plug-ins of the campaign, whose checker may have found it', async () => {
+  const hunt = { ...etcd, plugIns: ['own-checker.ts'] }
+  const runs = await runSession(3, { hunt, violates: isStaleLeader })
+  expect(runs.length).toBeGreaterThan(3)
+  for (const { plugIns } of runs) expect(plugIns).toEqual(hunt.plugIns)
+})
+
 test('a record cannot make a retry run an image, a plug-in or statements', async () => {
   await runSession(3, { violates: isStaleLeader })
   editRecord(({ findings: [finding] }) => {

@@ -181,8 +181,7 @@ export class Campaign {
     // Older records have no plans, because their runs followed from the seed alone.
     if (plan === undefined) return drawRun(hunt, seed, catalog)
     const id = `${finding.id}: seed ${seed}`
-    const run = this.planRepeat({ ...finding, id, plan, givenOptions: [] })
-    return run && planRun({ ...run, ...defined({ plugIns: hunt.plugIns }), seed }, catalog)
+    return this.planRepeat({ ...finding, id, plan, givenOptions: [] }, seed)
   }
 
   private async repeat(finding: CampaignFinding): Promise<void> {
@@ -208,9 +207,9 @@ export class Campaign {
   }
 
   /** Plans a repetition with the current system, version and command-line options, because any of them may contain the fix. */
-  private planRepeat(finding: CampaignFinding): RunRecord | undefined {
+  private planRepeat(finding: CampaignFinding, seed?: number): RunRecord | undefined {
     const { record, hunt, catalog, warn } = this.options
-    const { system, userSystem, variables, backend, promise, systemVersion, image } = hunt
+    const { system, userSystem, variables, plugIns, backend, promise, systemVersion, image } = hunt
     try {
       const {
         systemVersion: _,
@@ -225,9 +224,9 @@ export class Campaign {
         ...spec,
         system,
         backend,
-        ...defined({ userSystem, variables, promise, systemVersion, image }),
+        ...defined({ userSystem, variables, plugIns, promise, systemVersion, image }),
         options: { ...Object.fromEntries(drawn), ...hunt.options },
-        seed: record.nextSeed++,
+        seed: seed ?? record.nextSeed++,
       }
       // The record is untrusted input: it may come from the cache of a CI job, for example.
       const { workload, schedule } = spec
