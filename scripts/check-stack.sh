@@ -13,8 +13,8 @@ schism=node_modules/schism/bin/schism.mjs
 # Dockerfile.
 node $schism test etcd --nodes 3 --time-limit 2 --quiet >/dev/null
 node --input-type=module -e "
-  const docker = '$project/node_modules/schism/dist/harness/backends/docker'
-  const [{ ensureBaseImage }, { openEngine }] = await Promise.all([import(docker + '/base-image.js'), import(docker + '/engine.js')])
+  const folder = '$project/node_modules/schism/dist/harness/backends/shared/engine'
+  const [{ ensureBaseImage }, { openEngine }] = await Promise.all([import(folder + '/base-image.js'), import(folder + '/engine.js')])
   await ensureBaseImage(openEngine(), 'trixie', console.error, new AbortController().signal)"
 docker build -q --network host --force-rm --build-arg BASE=schism/base:trixie -t schism-worker -f node_modules/schism/examples/campaigns/Dockerfile .
 mapfile -t images < <(docker images --format '{{.Repository}}:{{.Tag}}' | grep -E '^schism(-worker:|/(base:bookworm|agent:|etcd:))')

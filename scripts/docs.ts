@@ -20,6 +20,7 @@ import {
   toConfigName,
   toOptionName,
 } from '../results/run-parameters.ts'
+import { describeAcceptance } from './acceptance/describe.ts'
 import { generatePlanTypes } from './fault-plans.ts'
 import { generateCommandsPage, generateJsonPage, generateJsonSchema } from './json-docs.ts'
 import { describeKnownBugs } from './known-bugs.ts'
@@ -29,7 +30,8 @@ import { describeReferenceSystems } from './track-record.ts'
 
 const folder = join(import.meta.dirname, '..', 'docs')
 
-const describePlugIns = (catalog: Catalog): string => {
+const describePlugIns = async (catalog: Catalog): Promise<string> => {
+  const { dates, knownFailures } = await describeAcceptance()
   const fold = (kind: string, plugins: ReadonlyMap<string, { summary: string }>): string[] => [
     `<details><summary>${plugins.size} ${kind}</summary>`,
     '',
@@ -43,15 +45,19 @@ const describePlugIns = (catalog: Catalog): string => {
   ]
   return [
     ...formatTable(
-      ['system', 'version', 'what it is', 'workloads'],
+      ['system', 'version', 'what it is', 'workloads', 'last tested'],
       [...catalog.systems].map(([name, system]) => [
         `\`${name}\``,
         system.version,
         system.summary,
         listWorkloadsWithClient(system, catalog).join(', '),
+        dates.get(name) ?? 'at every commit',
       ]),
     ),
     '',
+    ...(knownFailures.length === 0
+      ? []
+      : [...formatTable(['system', 'check that is known to fail', 'why'], knownFailures), '']),
     // Skip the reference systems (those with a `program`), whose options are listed in reference-systems.md.
     ...foldOptions('systems', catalog.systems, ({ program, options }) =>
       program === undefined ? options : undefined,

@@ -1,4 +1,4 @@
-/** Measures which known bugs a default hunt finds, for `replay-known-bugs.mjs --hunt`. */
+/** Measures which known bugs a default hunt finds, for `measure-known-bugs.mjs --hunt`. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -99,7 +99,13 @@ describe.each(tested)('%s', (systemName, system) => {
 
   if (system.primaries !== undefined)
     it('has one primary when it is ready', async () => {
-      const primaries = await cluster.primaries()
+      // On a busy machine, the primary may miss the timeout of the question, or there may be another election.
+      let primaries: readonly string[] = []
+      const ask = async (): Promise<readonly string[]> => {
+        primaries = await cluster.primaries()
+        return primaries
+      }
+      await expect.poll(ask).not.toHaveLength(0)
       expect(primaries).toHaveLength(1)
       primary = primaries[0]!
     })

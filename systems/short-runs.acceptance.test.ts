@@ -1,4 +1,4 @@
-/** Whole runs, mostly of libraries in worker nodes, which have no conformance test. Known bugs and discoveries have the runs that must fail. */
+/** Whole runs, mostly of libraries in worker nodes, which have no conformance test. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,44 +1,36 @@
 /**
- * Replays known bugs of real systems, each on the affected version and, with the same seeds, on its control. Fails unless
- * every bug reproduces and every control is valid. Needs Docker.
+ * Measures how often known bugs show, and writes the results to corpus/known-bugs/. From there, `npx tsx scripts/docs.ts` generates
+ * docs/reference/known-bugs.md, and `npm run acceptance` learns how many runs a bug needs. Needs Docker.
  *
- *   node scripts/replay-known-bugs.mjs [--runs N] [--cluster BACKEND] [--save] [NAME …]
- *   node scripts/replay-known-bugs.mjs --hunt SECONDS [--cluster lockstep] [--save] [NAME …]
+ *   node scripts/measure-known-bugs.mjs [--runs 3] [--backend lockstep] NAME …
+ *   node scripts/measure-known-bugs.mjs --hunt SECONDS [--backend lockstep] NAME …
  *
- * A bug that showed in only some of its recorded runs gets more runs than one, so that it shows with a probability of 99 %.
- * `--cluster` replays on another backend than the recorded one, such as lockstep. A bug that cannot run there counts as not shown.
- * Without names, lockstep gets only the bugs that have been reproduced there.
- * `--hunt` replays nothing. It measures whether a default hunt of the affected version finds the bug within that time.
- * `--save` writes the results to corpus/known-bugs/, from which `npx tsx scripts/docs.ts` generates docs/reference/known-bugs.md.
+ * Each bug runs on the affected version and, with the same seeds, on its control. Nothing is saved unless the bug shows and the
+ * control is valid. `--hunt` replays nothing. It measures whether a default hunt of the affected version finds the bug in that time.
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { huntKnownBugs } from './hunt-known-bugs.mjs'
 import { runSchismAsJson } from './schism.mjs'
 import { root } from './setup.mjs'
 
-const { values, positionals } = parseArgs({
+const { values, positionals: names } = parseArgs({
   allowPositionals: true,
   options: {
-    runs: { type: 'string' },
-    cluster: { type: 'string' },
+    runs: { type: 'string', default: '3' },
+    backend: { type: 'string' },
     hunt: { type: 'string' },
-    save: { type: 'boolean', default: false },
   },
 })
-const isLockstep = values.cluster === 'lockstep'
-if (values.save && values.cluster && !isLockstep) {
-  console.error(`--save --cluster ${values.cluster}: expected lockstep, or no --cluster`)
+const isLockstep = values.backend === 'lockstep'
+if (names.length === 0 || (values.backend && !isLockstep)) {
+  console.error('expected: [--runs N | --hunt SECONDS] [--backend lockstep] NAME …')
   process.exit(254)
 }
 
 const folder = join(root, 'corpus', 'known-bugs')
 const readBug = (name) => JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8'))
-const all = readdirSync(folder)
-  .map((file) => file.replace(/\.json$/, ''))
-  .filter((name) => !isLockstep || values.hunt || readBug(name).lockstep !== undefined)
-const names = positionals.length > 0 ? positionals : all
 
 const saveResults = (name, results) => {
   const { schedule, ...bug } = readBug(name)
@@ -57,19 +49,12 @@ const findViolationTimeS = (run, ops) => {
   return Math.round(time / 1e8) / 10
 }
 
-const countRuns = ({ recorded }) => {
-  if (values.runs !== undefined) return Number(values.runs)
-  if (isLockstep || recorded === undefined) return 1
-  const { violations, runs } = recorded.affected
-  return Math.max(1, Math.ceil(Math.log(0.01) / Math.log(1 - violations / runs)))
-}
-
 const replay = async (name, bug, ...more) => {
   const { anomaly, lockstep } = bug
   const first = (isLockstep && lockstep?.seed) || 1
-  const seeds = `${first}..${first + countRuns(bug) - 1}`
-  const cluster = values.cluster ? ['--cluster', values.cluster] : []
-  const { results } = await runSchismAsJson('replay', name, '--seeds', seeds, ...cluster, ...more)
+  const seeds = `${first}..${first + Number(values.runs) - 1}`
+  const backend = values.backend ? ['--backend', values.backend] : []
+  const { results } = await runSchismAsJson('replay', name, '--seeds', seeds, ...backend, ...more)
   const reproductions = results.flatMap(({ input, anomalies }) => {
     const shown = anomalies.find(({ type }) => type === anomaly)
     return shown ? [{ foundS: findViolationTimeS(input, shown.ops), summary: shown.summary }] : []
@@ -94,11 +79,11 @@ const describe = ({ violations, runs, problem }) =>
 
 if (values.hunt) {
   const bugs = new Map(names.map((name) => [name, readBug(name)]))
-  const hunts = huntKnownBugs(bugs, values.cluster ?? 'docker', Number(values.hunt))
+  const hunts = huntKnownBugs(bugs, values.backend ?? 'docker', Number(values.hunt))
   for await (const [name, hunted] of hunts) {
     const { isFound, runs, tookS } = hunted
     console.log(`${isFound ? 'found' : 'not found'}  ${name}: ${runs} runs, ${tookS} s`)
-    if (values.save) saveResults(name, { hunted: { on: today, ...hunted } })
+    saveResults(name, { hunted: { on: today, ...hunted } })
   }
 }
 
@@ -111,7 +96,7 @@ for (const name of values.hunt ? [] : names) {
     `${isShown ? 'shown' : 'WRONG'}  ${name}: ${describe(affected)}; control: ${control ? describe(control) : 'none'}`,
   )
   if (!isShown) process.exitCode = 1
-  if (!isShown || !values.save) continue
+  if (!isShown) continue
   const recorded = { on: today, affected, control }
   saveResults(name, isLockstep ? { lockstep: { ...bug.lockstep, recorded } } : { recorded })
 }

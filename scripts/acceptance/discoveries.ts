@@ -1,0 +1,88 @@
+/** Runs the commands on the pages in docs/discoveries/, and expects the bugs that the pages describe. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Check } from './part.ts'
+import { countRunsToShow, runUntilShown } from './schism.ts'
+import { digest, root } from './sources.ts'
+
+interface Expectation {
+  /** Matches `type: summary` of the anomaly. */
+  readonly shows: RegExp
+  /** How often the page's command showed the bug, if not always. */
+  readonly rate?: { readonly violations: number; readonly runs: number }
+}
+
+const expectations: Readonly<Record<string, Expectation>> = {
+  'bullmq-postgres-deadlock-fails-job': {
+    shows: /^failed: .*although its handler returned/,
+    rate: { violations: 3, runs: 5 },
+  },
+  'bullmq-postgres-promote-runs-job-twice': { shows: /^ran-after-removal:/ },
+  'bullmq-postgres-successful-job-fails': { shows: /^failed: .*although its handler returned/ },
+  'dbos-crash-on-checkout': {
+    shows: /ended with exit code 1.*terminating connection/,
+    rate: { violations: 1, runs: 12 },
+  },
+  'dbos-dequeued-workflow-never-runs': { shows: /^unfinished:/ },
+  'garage-interrupted-put-deletes-object': { shows: /^stale-read:/ },
+  'garage-lists-deleted-objects': { shows: /^stale-read:/ },
+  'openworkflow-connection-error-fails-parent': { shows: /^failed:/ },
+  'openworkflow-parent-never-wakes': { shows: /^unfinished:/ },
+  'pg-boss-finished-job-runs-again': { shows: /^changed-outcome:/ },
+  'postgres-js-query-never-settles': { shows: /^unfinished:/ },
+  'proper-lockfile-late-release': { shows: /^two-holders:/ },
+  'redis-semaphore-one-server-down': { shows: /^two-holders:/ },
+  'redlock-signal-never-aborts': { shows: /^two-holders:/ },
+}
+
+export interface Command {
+  readonly system: string
+  /** The arguments, without those for the seed and the number of runs. */
+  readonly argv: readonly string[]
+  readonly seed: number
+  readonly runs: number
+  readonly plan: string | undefined
+}
+
+/** Finds the `schism test` commands on a page. */
+export const parseCommands = (page: string): readonly Command[] =>
+  [...page.replaceAll(/\\\n/g, '').matchAll(/^npx schism (test .*)$/gm)].map(([, line]) => {
+    const read = (option: string) => line!.match(`--${option} +(\\S+)`)?.[1]
+    const argv = line!.replaceAll(/ +--(seed|runs) \d+/g, '').split(/ +/)
+    const [seed, runs] = [Number(read('seed') ?? 1), Number(read('runs') ?? 1)]
+    return { system: argv[1]!, argv, seed, runs, plan: read('plan') }
+  })
+
+const folder = join(root, 'docs/discoveries')
+
+const discoveries = readdirSync(folder)
+  .filter((file) => file.endsWith('.md') && file !== 'index.md')
+  .flatMap((file) => {
+    const page = file.slice(0, -'.md'.length)
+    const commands = parseCommands(readFileSync(join(folder, file), 'utf8'))
+    const expected = expectations[page]
+    if (commands.length === 0 || expected === undefined)
+      throw new Error(`${file} needs a command, and an expectation in ${import.meta.filename}`)
+    return commands.map((command, at) => ({
+      name: `discovery ${page}${at === 0 ? '' : ` ${at + 1}`}`,
+      ...command,
+      ...expected,
+    }))
+  })
+
+export const listDiscoveryChecks = (system: string, sources: readonly string[]): readonly Check[] =>
+  discoveries
+    .filter((discovery) => discovery.system === system)
+    .map(({ name, argv, seed, runs, plan, shows, rate }) => ({
+      name,
+      digest: digest([...sources, ...(plan === undefined ? [] : [join(root, plan)])], [argv, seed]),
+      run: async (context) => {
+        const shown = await runUntilShown(context, {
+          argv,
+          firstSeed: seed,
+          maxRuns: rate === undefined ? runs : countRunsToShow(rate),
+          isWanted: ({ type, summary }) => shows.test(`${type}: ${summary}`),
+        })
+        return { passed: shown.seed !== undefined, note: shown.note }
+      },
+    }))

@@ -1,0 +1,42 @@
+/** Replays the known bugs of a system, each on the affected version and on its control. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type KnownBug, readKnownBugs } from '../../results/known-bug.ts'
+import type { Check, Context, Outcome } from './part.ts'
+import { countRunsToShow, describeRun, runOnce, runUntilShown } from './schism.ts'
+import { digest, root } from './sources.ts'
+
+const folder = join(root, 'corpus/known-bugs')
+const bugs = [...readKnownBugs(folder)]
+
+/** What the file says about the runs, without prose and statistics. */
+const readInputs = (name: string): unknown => {
+  const { title, source, fixedIn, recorded, hunted, lockstep, ...inputs } = JSON.parse(
+    readFileSync(join(folder, `${name}.json`), 'utf8'),
+  )
+  return { ...inputs, lockstep: lockstep && { ...lockstep, recorded: undefined } }
+}
+
+const replay = async (context: Context, name: string, bug: KnownBug): Promise<Outcome> => {
+  // Virtual time costs less, and does not depend on the speed of the host.
+  const argv = ['replay', name, ...(bug.lockstep ? ['--backend', 'lockstep'] : [])]
+  const { recorded } = bug.lockstep ?? bug
+  const { seed, note } = await runUntilShown(context, {
+    argv,
+    firstSeed: bug.lockstep?.seed ?? 1,
+    maxRuns: recorded === undefined ? 1 : countRunsToShow(recorded.affected),
+    isWanted: ({ type }) => type === bug.anomaly,
+  })
+  if (seed === undefined || bug.control === undefined) return { passed: seed !== undefined, note }
+  const control = await runOnce(context, [...argv, '--control'], seed)
+  return { passed: control.outcome === 'valid', note: `${note}; control: ${describeRun(control)}` }
+}
+
+export const listKnownBugChecks = (system: string, sources: readonly string[]): readonly Check[] =>
+  bugs
+    .filter(([, bug]) => bug.system === system)
+    .map(([name, bug]) => ({
+      name: `known bug ${name}`,
+      digest: digest(sources, readInputs(name)),
+      run: (context) => replay(context, name, bug),
+    }))

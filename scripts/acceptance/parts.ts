@@ -1,0 +1,37 @@
+/** Lists the parts of `npm run acceptance`. Systems come from the catalog, so a new one needs a record. */
+import { findPlugInFile, loadPlugIns } from '../../harness/base/catalog.ts'
+import { deployments } from './deployments.ts'
+import { listDiscoveryChecks } from './discoveries.ts'
+import { listKnownBugChecks } from './known-bugs.ts'
+import { KNOWN_FAILURES } from './known-failures.ts'
+import type { Part } from './part.ts'
+import { plantedBugs } from './planted-bugs.ts'
+import { listSystemSources } from './sources.ts'
+import { listTestChecks } from './tests.ts'
+
+const listSystemParts = async (): Promise<readonly Part[]> =>
+  [...(await loadPlugIns('systems'))]
+    .filter(([, { program }]) => program === undefined)
+    .map(([name, system]) => {
+      const sources = listSystemSources(findPlugInFile('systems', name)!)
+      const checks = [
+        ...listTestChecks(name, system, sources),
+        ...listKnownBugChecks(name, sources),
+        ...listDiscoveryChecks(name, sources),
+      ]
+      return { name, checks }
+    })
+
+export const listParts = async (): Promise<readonly Part[]> =>
+  [
+    ...(await listSystemParts()),
+    deployments,
+    plantedBugs('planted-bugs'),
+    plantedBugs('blind-bugs'),
+  ].map((part) => ({
+    ...part,
+    checks: part.checks.map((check) => ({
+      ...check,
+      knownFailure: KNOWN_FAILURES[part.name]?.[check.name],
+    })),
+  }))

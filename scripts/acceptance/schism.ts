@@ -1,0 +1,78 @@
+/** Runs schism for a check. */
+import { join } from 'node:path'
+import type { Context } from './part.ts'
+import { root } from './sources.ts'
+
+export interface Anomaly {
+  readonly type: string
+  readonly summary: string
+}
+
+/** The result of one run, as far as the checks read it. */
+export interface RunResult {
+  readonly outcome: string
+  readonly anomalies: readonly Anomaly[]
+  readonly reasons: readonly { readonly message: string }[]
+}
+
+/** Runs a command with `--json`, and returns what it printed. @throws if it printed nothing */
+export const runSchism = async <T>(
+  { exec, folder }: Context,
+  argv: readonly string[],
+  home = root,
+): Promise<T> => {
+  const command = [process.execPath, join(home, 'bin/schism.mjs'), ...argv]
+  const { stdout, stderr } = await exec([...command, '--store', join(folder, 'runs'), '--json'])
+  if (stdout === '') throw new Error(stderr.trim().split('\n').at(-1))
+  return JSON.parse(stdout) as T
+}
+
+/** Executes one run of `test` or `replay` with this seed. */
+export const runOnce = async (
+  context: Context,
+  argv: readonly string[],
+  seed: number,
+): Promise<RunResult> => {
+  const seeds = argv[0] === 'replay' ? ['--seeds', `${seed}..${seed}`] : ['--seed', `${seed}`]
+  const { results, error } = await runSchism<{
+    readonly results?: readonly RunResult[]
+    readonly error?: unknown
+  }>(context, [...argv, ...seeds])
+  if (results?.[0] === undefined) throw new Error(`no run: ${JSON.stringify(error)}`)
+  return results[0]
+}
+
+export const describeRun = ({ outcome, anomalies: [anomaly], reasons }: RunResult): string =>
+  anomaly === undefined
+    ? [outcome, ...reasons.slice(0, 1).map(({ message }) => message)].join(': ')
+    : `${anomaly.type}: ${anomaly.summary}`
+
+/** The number of runs in which a bug shows with a probability of 99 %, if it showed in `violations` of `runs` before. */
+export const countRunsToShow = ({
+  violations,
+  runs,
+}: {
+  violations: number
+  runs: number
+}): number => Math.max(1, Math.ceil(Math.log(0.01) / Math.log(1 - violations / runs)))
+
+export interface Search {
+  readonly argv: readonly string[]
+  readonly firstSeed: number
+  readonly maxRuns: number
+  isWanted(anomaly: Anomaly): boolean
+}
+
+/** Runs one seed after the other until the anomaly shows. Returns that seed, if any. */
+export const runUntilShown = async (
+  context: Context,
+  { argv, firstSeed, maxRuns, isWanted }: Search,
+): Promise<{ readonly seed?: number; readonly note: string }> => {
+  for (let runs = 1; ; runs++) {
+    const seed = firstSeed + runs - 1
+    const result = await runOnce(context, argv, seed)
+    if (result.anomalies.some(isWanted)) return { seed, note: `shown in run ${runs}` }
+    if (runs === maxRuns)
+      return { note: `not shown in ${runs} of ${runs} runs; the last: ${describeRun(result)}` }
+  }
+}
