@@ -8,7 +8,6 @@ import { propertyRuns } from '../testing/runs.ts'
 import { electionSafetyChecker } from './election-safety.ts'
 
 const numRuns = propertyRuns(600)
-const seed = 20261121
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 const observeLeader = (process: number, value: unknown): string[] => [
@@ -109,6 +108,6 @@ test('on random histories, the checker finds exactly the terms with two leaders'
           ),
         ).toEqual([])
     }),
-    { numRuns, seed },
+    { numRuns },
   )
 })

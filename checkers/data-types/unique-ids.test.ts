@@ -8,7 +8,6 @@ import { propertyRuns } from '../testing/runs.ts'
 import { uniqueIdsChecker } from './unique-ids.ts'
 
 const numRuns = propertyRuns(600)
-const seed = 20261121
 const generate = (process: number, id: unknown): string[] => [
   `${process} invoke generate`,
   `${process} ok generate ${JSON.stringify(id)}`,
@@ -91,6 +90,6 @@ test('on random histories the checker finds exactly the duplicate IDs, with mini
           ),
         ).toEqual([])
     }),
-    { numRuns, seed },
+    { numRuns },
   )
 })

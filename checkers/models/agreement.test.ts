@@ -13,10 +13,9 @@ import {
   toModelOperation,
   withInitialStates,
 } from '../testing/histories.ts'
-import { propertyRuns } from '../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../testing/runs.ts'
 import { collectionSubjects } from '../testing/subjects-collections.ts'
 
-const seed = 20261121
 const numRuns = propertyRuns(400)
 
 /** Generates random histories, each paired with the model that it was generated for. */
@@ -32,7 +31,7 @@ describe('the checker agrees with brute force on random histories of a', () => {
   for (const subject of collectionSubjects)
     test(subject.model.name, () => {
       const seen = { true: 0, false: 0 }
-      fc.assert(
+      assertWithCoverage(
         fc.property(histories(subject, 6), ({ history, model }) => {
           const linear = bruteForceLinearizable(history, model)
           seen[`${linear}`]++
@@ -42,9 +41,9 @@ describe('the checker agrees with brute force on random histories of a', () => {
           const { ops } = verdict.anomalies[0]
           expect(bruteForceLinearizable(restrictToOperations(history, ops), model)).toBe(false)
         }),
-        { numRuns, seed },
+        { numRuns },
+        () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 20),
       )
-      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 20)
     })
 })
 
@@ -71,7 +70,7 @@ describe('a linearizable history stays linearizable when operations are dropped 
   for (const subject of collectionSubjects)
     test(subject.model.name, () => {
       let cut = 0
-      fc.assert(
+      assertWithCoverage(
         fc.property(histories(subject, 6), fc.nat(63), ({ history, model }, pick) => {
           if (!bruteForceLinearizable(history, model)) return
           const all = parseOperations(history, model)
@@ -82,9 +81,9 @@ describe('a linearizable history stays linearizable when operations are dropped 
           if (dropped.size > 0 && rest.length > 0) cut++
           expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
         }),
-        { numRuns, seed },
+        { numRuns },
+        () => expect(cut).toBeGreaterThan(numRuns / 20),
       )
-      expect(cut).toBeGreaterThan(numRuns / 20)
     })
 })
 
@@ -92,7 +91,7 @@ describe('a proof becomes linearizable without any independent operation or grou
   for (const subject of collectionSubjects)
     test(subject.model.name, () => {
       let proofs = 0
-      fc.assert(
+      assertWithCoverage(
         fc.property(histories(subject, 7), ({ history, model }) => {
           const verdict = linearizable(model)(history, unlimited)
           if (verdict.valid !== false) return
@@ -112,9 +111,9 @@ describe('a proof becomes linearizable without any independent operation or grou
               expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
           }
         }),
-        { numRuns, seed },
+        { numRuns },
+        () => expect(proofs).toBeGreaterThan(numRuns / 20),
       )
-      expect(proofs).toBeGreaterThan(numRuns / 20)
     })
 })
 
@@ -131,7 +130,7 @@ describe('a linearizable history stays linearizable when entire groups (Model.gr
           const indexes = rest.map(({ index }) => index)
           expect(bruteForceLinearizable(restrictToOperations(history, indexes), model)).toBe(true)
         }),
-        { numRuns, seed },
+        { numRuns },
       )
     })
 })
@@ -153,7 +152,7 @@ describe('the model accepts every sequential run of a correct', () => {
             expect(state).toBeDefined()
           }
         }),
-        { numRuns: numRuns / 10, seed },
+        { numRuns: numRuns / 10 },
       )
     })
 })

@@ -8,7 +8,6 @@ import { propertyRuns } from '../testing/runs.ts'
 import { availabilityChecker } from './availability.ts'
 
 const numRuns = propertyRuns(600)
-const seed = 20261121
 
 /** Builds a history from rows. A client event is `[ms, process, type, f, error]`; a fault event is `[ms, phase, type]`. */
 const at = (...rows: readonly (readonly [number, number | string, string, string?, string?])[]) =>
@@ -178,6 +177,6 @@ test('on random histories, the longest gap matches the reference implementation'
       const timed = History.from(events)
       expect(availabilityChecker(timed, unlimited).stats!['gapMs.before']).toBe(longestGap(timed))
     }),
-    { numRuns, seed },
+    { numRuns },
   )
 })

@@ -3,11 +3,10 @@ import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { interleavings } from '../testing/interleavings.ts'
-import { propertyRuns } from '../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../testing/runs.ts'
 import plugIn, { createProgressChecker, MIN_FAILED_ATTEMPTS } from './progress.ts'
 
 const numRuns = propertyRuns(600)
-const seed = 20261121
 
 type Row = readonly [ms: number, process: number, type: string, error?: string]
 
@@ -282,7 +281,7 @@ test('on random histories, the longest time without an answer matches the refere
     unlucky: fc.nat(9),
   })
   let violations = 0
-  fc.assert(
+  assertWithCoverage(
     fc.property(scenarios, ({ history, gapsMs, healed, unlucky }) => {
       let time = 1
       const events = [...history].map(({ index: _, ...event }, position): EventInput => {
@@ -309,9 +308,9 @@ test('on random histories, the longest time without an answer matches the refere
       expect(verdict.valid === false).toBe(expected > 20)
       if (verdict.valid === false) violations++
     }),
-    { numRuns, seed },
+    { numRuns },
+    () => expect(violations).toBeGreaterThan(numRuns / 20),
   )
-  expect(violations).toBeGreaterThan(numRuns / 20)
 })
 
 test('the operations of a no-progress proof are a violation by themselves', () => {
@@ -338,6 +337,6 @@ test('the operations of a no-progress proof are a violation by themselves', () =
       const proof = History.from([...kept.map(({ index: _, ...event }) => event), ...last])
       expect(found(within(withinMs, proof))).toHaveLength(1)
     }),
-    { numRuns, seed },
+    { numRuns },
   )
 })

@@ -18,10 +18,10 @@ import { linearizable } from '../strong-consistency/linearizable/index.ts'
 import { createListAppendChecker } from '../transactions/list-append.ts'
 import { createRwRegisterChecker } from '../transactions/rw-register.ts'
 import { transactionalHistories } from './isolation-histories.ts'
-import { propertyRuns } from './runs.ts'
+import { assertWithCoverage, propertyRuns } from './runs.ts'
 import { uniqueWriteHistories } from './unique.ts'
 
-const runs = { seed: 20261218, numRuns: propertyRuns(60) }
+const runs = { numRuns: propertyRuns(60) }
 
 /** Replaces each number with a map that identifies it. `keyOrder` selects one of two key orders. */
 const numbersToMaps = (value: unknown, keyOrder: number): unknown => {
@@ -95,7 +95,7 @@ const subjects: readonly (readonly [
 describe.each(subjects)('the %s checker', (_, check, histories, change) => {
   test('gives the same verdict when numbers are replaced with maps', () => {
     let violations = 0
-    fc.assert(
+    assertWithCoverage(
       fc.property(
         histories,
         fc.array(fc.nat(1), { minLength: 20, maxLength: 20 }),
@@ -110,8 +110,8 @@ describe.each(subjects)('the %s checker', (_, check, histories, change) => {
         },
       ),
       runs,
+      () => expect(violations).toBeGreaterThan(0),
     )
-    expect(violations).toBeGreaterThan(0)
   })
 })
 

@@ -10,7 +10,7 @@ import { levels } from '../weak-consistency/spectrum/levels.ts'
 import { propertyRuns } from './runs.ts'
 import { uniqueWriteHistories } from './unique.ts'
 
-const runs = { seed: 20261121, numRuns: propertyRuns(30) }
+const runs = { numRuns: propertyRuns(30) }
 const histories = uniqueWriteHistories(9, { unknown: 20, wrong: 15, reportsFoundValue: true })
 const judge = (level: (typeof levels)[number], history: History): Verdict['valid'] =>
   level.plugin.check(history, unlimited).valid

@@ -9,11 +9,10 @@ import {
   restrictToOperations,
 } from '../testing/histories.ts'
 import { type CheckerWithOracle, type LevelName, weakLevels } from '../testing/levels.ts'
-import { propertyRuns } from '../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../testing/runs.ts'
 import { casSubject } from '../testing/subjects.ts'
 import { weakHistories } from '../testing/weak-histories.ts'
 
-const seed = 20261121
 const runs = propertyRuns(80)
 const names = Object.keys(weakLevels) as LevelName[]
 
@@ -28,7 +27,7 @@ describe('with unique values, each level matches its definition and gives minima
       test(`${name}, on ${kind}`, () => {
         const { plugin, holds }: CheckerWithOracle = weakLevels[name]
         const seen = { true: 0, false: 0 }
-        fc.assert(
+        assertWithCoverage(
           fc.property(weakHistories(shape), (history) => {
             const truth = holds(history)
             seen[`${truth}`]++
@@ -37,9 +36,9 @@ describe('with unique values, each level matches its definition and gives minima
             if (verdict.valid !== false) return
             for (const anomaly of verdict.anomalies) expectMinimalProof(history, anomaly, holds)
           }),
-          { numRuns: runs, seed },
+          { numRuns: runs },
+          () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 30),
         )
-        expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 30)
       })
 })
 
@@ -111,7 +110,7 @@ describe('with repeated values, each level matches its definition or returns unk
     test(name, () => {
       const { plugin, holds }: CheckerWithOracle = weakLevels[name]
       const seen = { true: 0, false: 0, unknown: 0 }
-      fc.assert(
+      assertWithCoverage(
         fc.property(
           weakHistories({ operations: 6, unique: false, indeterminate: 3 }),
           (history) => {
@@ -121,9 +120,9 @@ describe('with repeated values, each level matches its definition or returns unk
             else expect(verdict.reason).toMatch(/written more than once|initial value/)
           },
         ),
-        { numRuns: runs, seed },
+        { numRuns: runs },
+        () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 100),
       )
-      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 100)
     })
 })
 
@@ -155,20 +154,20 @@ describe('implications between levels', () => {
             for (const one of weaker) expect(judge(one, history)).toBe(true)
           },
         ),
-        { numRuns: runs, seed },
+        { numRuns: runs },
       )
     })
 
   test('a linearizable history violates no level', () => {
     let linearizable = 0
-    fc.assert(
+    assertWithCoverage(
       fc.property(randomHistories(casSubject, 6), (history) => {
         if (!bruteForceLinearizable(history, casRegister)) return
         linearizable++
         for (const name of names) expect(judge(name, history)).not.toBe(false)
       }),
-      { numRuns: runs, seed },
+      { numRuns: runs },
+      () => expect(linearizable).toBeGreaterThan(runs / 4),
     )
-    expect(linearizable).toBeGreaterThan(runs / 4)
   })
 })

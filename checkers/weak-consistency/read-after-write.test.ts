@@ -99,6 +99,6 @@ test.each([
       if (verdict.valid === false)
         expect(countWrongReads(restrictToOperations(history, verdict.anomalies[0].ops))).toBe(1)
     }),
-    { numRuns: propertyRuns(size.runs), seed: 20261228 },
+    { numRuns: propertyRuns(size.runs) },
   )
 })

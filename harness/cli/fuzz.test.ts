@@ -10,7 +10,7 @@ import fc from 'fast-check'
 import { split } from 'shlex'
 import { afterAll, expect, test } from 'vitest'
 import { stringify } from 'yaml'
-import { propertyRuns } from '../../checkers/testing/runs.ts'
+import { FIXED_SEED, propertyRuns } from '../../checkers/testing/runs.ts'
 import { readHistoryFrom } from '../../results/formats/read.ts'
 import { historyWriters } from '../../results/formats/write.ts'
 import { readRun } from '../../results/read-run.ts'
@@ -62,9 +62,11 @@ const fuzz = async <T>(count: number, inputs: fc.Arbitrary<T>, read: (input: T) 
     }
     expect(process.cpuUsage(before).user / 1000).toBeLessThan(MAX_MS)
   })
-  await fc.assert(property, { numRuns: propertyRuns(count), endOnFailure: true })
+  const options = { numRuns: propertyRuns(count), endOnFailure: true }
+  await fc.assert(property, { ...options, seed: FIXED_SEED })
   // Require both accepted and refused inputs. If one kind is rare, the mutations are too mild or too destructive.
-  expect(Math.min(accepted, refused)).toBeGreaterThan(propertyRuns(count) / 100)
+  expect(Math.min(accepted, refused)).toBeGreaterThan(options.numRuns / 100)
+  await fc.assert(property, options)
 }
 
 const commandLines = [

@@ -15,7 +15,7 @@ import {
   oddEdits,
   withEdits,
 } from '../../checkers/testing/odd-values.ts'
-import { propertyRuns } from '../../checkers/testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from '../../results/formats/read.ts'
 import { historyWriters } from '../../results/formats/write.ts'
 import { UsageError } from '../base/errors.ts'
@@ -73,7 +73,7 @@ test('checkers still give a verdict after fields of a history are replaced by un
   let judged = 0
   const samples = fc.noBias(fc.constantFrom(...sampleHistories.values()))
   const some = fc.noBias(fc.shuffledSubarray([...checkers], { minLength: checkers.size }))
-  fc.assert(
+  assertWithCoverage(
     fc.property(samples, oddEdits(), some, (events, edits, shuffled) => {
       const history = read(events)
       const chosen: (readonly [string, Checker])[] = []
@@ -83,8 +83,8 @@ test('checkers still give a verdict after fields of a history are replaced by un
       if (judge(events, edits, chosen)) judged++
     }),
     { numRuns: propertyRuns(20) },
+    () => expect(judged).toBeGreaterThan(0),
   )
-  expect(judged).toBeGreaterThan(0)
 })
 
 test('a history with malformed nemesis records still gets a verdict', () => {

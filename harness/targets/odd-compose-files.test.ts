@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { inheritedNames, oddEdits, withEdits } from '../../checkers/testing/odd-values.ts'
-import { propertyRuns } from '../../checkers/testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../checkers/testing/runs.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import { ComposeProject } from './compose/read.ts'
@@ -92,7 +92,7 @@ test('a randomly mutated project either loads or is rejected with an error that 
   const plain = JSON.stringify(project)
   expect(describeProject(plain)).toContain('"argv":["serve","--port","1"]')
   let accepted = 0
-  fc.assert(
+  assertWithCoverage(
     fc.property(oddEdits(oddTexts), fc.nat(2), (edits, order) => {
       const odd = JSON.stringify(withEdits(project, edits)).replaceAll(
         '"BIG_NUMBER"',
@@ -103,8 +103,8 @@ test('a randomly mutated project either loads or is rejected with an error that 
       expect(told).not.toMatch(/\[object |native code/)
     }),
     { numRuns: propertyRuns(30) },
+    () => expect(accepted).toBeGreaterThan(0),
   )
-  expect(accepted).toBeGreaterThan(0)
 })
 
 const service = (line: string): string => `services:\n  a:\n    image: a\n    ${line}\n`

@@ -392,7 +392,7 @@ describe('any EDN value', () => {
           })
           expect(event!.value, text).toEqual(value)
         }),
-        { numRuns: runs, seed: 20261218 },
+        { numRuns: runs },
       )
     },
     patience,
@@ -409,7 +409,7 @@ describe('any EDN value', () => {
         const other = draw(fc.shuffledSubarray, elements, { minLength: elements.length })
         expect(set(other)).toEqual(set(elements))
       }),
-      { numRuns: runs / 5, seed: 20261218 },
+      { numRuns: runs / 5 },
     )
   })
 })

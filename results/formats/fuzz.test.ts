@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { propertyRuns } from '../../checkers/testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, type FormatName, readHistoryFrom } from './read.ts'
 
 const runs = propertyRuns(2000)
@@ -130,7 +130,7 @@ describe.each(Object.entries(samples))('a mutated history in the format %s', (fo
 
   test('is either read or rejected with a one-line error that names the location', () => {
     let refused = 0
-    fc.assert(
+    assertWithCoverage(
       fc.property(
         fc.array(mutation, { minLength: 1, maxLength: 4 }),
         fc.boolean(),
@@ -145,9 +145,9 @@ describe.each(Object.entries(samples))('a mutated history in the format %s', (fo
           }
         },
       ),
-      { numRuns: runs, seed: 20261121 },
+      { numRuns: runs },
+      () => expect(refused).toBeGreaterThan(0),
     )
-    expect(refused).toBeGreaterThan(0)
   })
 
   test('is rejected quickly if it has megabytes of unclosed brackets', () => {

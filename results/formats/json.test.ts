@@ -162,7 +162,7 @@ describe('JSON lines', () => {
           // White space makes the scanner give up, which forces the slow path.
           expect(outcome(`${text}\n`)).toEqual(outcome(`${text.replace('{', '{ ')}\n`))
         }),
-        { numRuns: runs, seed: 20261121 },
+        { numRuns: runs },
       )
     },
     patience,

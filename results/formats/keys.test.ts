@@ -9,7 +9,7 @@ import { linearizable } from '../../checkers/strong-consistency/linearizable/ind
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { readHistoryFrom } from './read.ts'
 
-const runs = { seed: 20261222, numRuns: propertyRuns(200) }
+const runs = { numRuns: propertyRuns(200) }
 
 /** An EDN value: its canonical text, and several ways to write it. */
 interface Written {

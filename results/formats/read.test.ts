@@ -177,7 +177,7 @@ describe('the JSON lines reader rejects, with the location,', () => {
           expect((error as Error).message).toMatch(/^h\.jsonl:/)
         }
       }),
-      { numRuns: 10_000, seed: 20261121 },
+      { numRuns: 10_000 },
     )
   })
 })

@@ -115,7 +115,7 @@ describe('a history survives a round trip', () => {
           expect(plain(again.history)).toEqual(plain(history))
           expect(again.notes).toEqual([])
         }),
-        { numRuns: runs, seed: 20261121 },
+        { numRuns: runs },
       )
     },
     patience,
@@ -138,7 +138,7 @@ describe('a history survives a round trip', () => {
           expect(plain(again.history)).toEqual(plain(told))
           expect(again.notes).toEqual([])
         }),
-        { numRuns: runs, seed: 20261121 },
+        { numRuns: runs },
       )
     },
     patience,

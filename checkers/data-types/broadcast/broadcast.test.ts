@@ -8,7 +8,6 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { type BroadcastPromise, broadcastPromises, createBroadcastChecker } from './index.ts'
 
 const numRuns = propertyRuns(120)
-const seed = 20261121
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
@@ -277,7 +276,7 @@ describe.each(broadcastPromises)('on random histories of %s broadcast', (promise
         expect(types.toSorted()).toEqual([...findBroadcastViolations(history, promise)].toSorted())
         expectMinimalProofs(history, check)
       }),
-      { numRuns, seed },
+      { numRuns },
     )
   })
 })

@@ -9,7 +9,6 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { counterChecker, createCounterChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
-const seed = 20261121
 const judge = (...text: readonly string[]) => counterChecker(lines(...text), unlimited)
 
 // jepsen/test/jepsen/checker_test.clj, counter-test.
@@ -180,6 +179,6 @@ test('on random histories the checker agrees with the oracle, and every proof is
         for (const op of ops) expect(wrong(ops.filter((other) => other !== op))).toBe(0)
       }
     }),
-    { numRuns, seed },
+    { numRuns },
   )
 })

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { ModelQueue, type QueueBug, queueBugs } from '../../testing/job-queues.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { typesOf } from '../../testing/verdicts.ts'
 import type { JobEffect, JobReport, JobRules } from './calls.ts'
 import { createJobQueueChecker } from './index.ts'
@@ -69,16 +69,16 @@ describe('against a model queue', () => {
     (bug) => {
       const [anomaly, rules] = queueBugs[bug]
       let found = 0
-      fc.assert(
+      assertWithCoverage(
         fc.property(fc.constantFrom(3, 30), choices(20, 200), (jobs, all) => {
           const queue = new ModelQueue({ rules, jobs, hasFaults: false, bug })
           const isFound = judge(queue.run(all)).split(',').includes(anomaly)
           expect(isFound).toBe(queue.noticed.has(anomaly))
           found += Number(isFound)
         }),
-        { numRuns: propertyRuns(60), seed: 1 },
+        { numRuns: propertyRuns(60) },
+        () => expect(found).toBeGreaterThan(0),
       )
-      expect(found).toBeGreaterThan(0)
     },
   )
 })

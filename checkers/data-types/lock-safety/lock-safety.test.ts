@@ -7,11 +7,10 @@ import { linearizable } from '../../strong-consistency/linearizable/index.ts'
 import { hasFencingViolation, hasTwoHolders } from '../../testing/basics.ts'
 import { lines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { createLockSafetyChecker, lockSafetyChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
-const seed = 20261121
 const judge = (...text: readonly string[]): Verdict => lockSafetyChecker(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
@@ -292,7 +291,7 @@ test('on random histories the checker agrees with the oracle, and every proof is
           ).toBe(false)
       }
     }),
-    { numRuns, seed },
+    { numRuns },
   )
 })
 
@@ -316,14 +315,14 @@ test('agrees with linearizability against mutex if every process alternates betw
     maxEvents: 14,
   })
   const seen = { true: 0, false: 0 }
-  fc.assert(
+  assertWithCoverage(
     fc.property(histories, (history) => {
       if (!takesTurns(history)) return
       const isValid = found(lockSafetyChecker(history, unlimited)).length === 0
       seen[`${isValid}`]++
       expect(linearizable(mutex)(history, unlimited).valid).toBe(isValid)
     }),
-    { numRuns: numRuns * 5, seed },
+    { numRuns: numRuns * 5 },
+    () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 100),
   )
-  expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 100)
 })

@@ -465,6 +465,6 @@ test('a correct Kafka with aborts, crashes, lag and a consumer group is never a 
       const kafka = new Kafka()
       expect(judge(steps.map((one) => kafka.perform(one)))).toMatch(/^(valid|unknown)$/)
     }),
-    { numRuns: propertyRuns(80), seed: 20261226 },
+    { numRuns: propertyRuns(80) },
   )
 })

@@ -7,7 +7,6 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { createLogChecker, logChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
-const seed = 20261223
 const judge = (...text: readonly string[]): Verdict => logChecker(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
@@ -227,7 +226,7 @@ test('on random histories the checker agrees with the oracle', () => {
       expect(types).toEqual(others)
       expect(found(verdict).some(isCycle)).toBe(cycle !== undefined)
     }),
-    { numRuns, seed },
+    { numRuns },
   )
 })
 
@@ -236,7 +235,7 @@ test('a correct log is never a violation', () => {
     fc.property(correctLogHistories, (history) => {
       expect(found(logChecker(history, unlimited))).toEqual([])
     }),
-    { numRuns, seed },
+    { numRuns },
   )
 })
 
@@ -251,6 +250,6 @@ test('the operations of a proof show the anomaly on their own', () => {
           type.startsWith('G1c') ? 'cycle' : type,
         )
     }),
-    { numRuns, seed },
+    { numRuns },
   )
 })

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { lines } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { typesOf } from '../../testing/verdicts.ts'
 import { createSetChecker } from './index.ts'
 import { type OrderRule, orderRules } from './order.ts'
@@ -59,7 +59,7 @@ test('the session guarantees plus the long-fork rule are equivalent to sequentia
     mask: fc.nat(255),
   })
   const outcomes = new Set<boolean>()
-  fc.assert(
+  assertWithCoverage(
     fc.property(fc.array(randomStep, { minLength: 3, maxLength: 8 }), (randomSteps) => {
       let adds = 0
       const steps = randomSteps.map(
@@ -79,6 +79,6 @@ test('the session guarantees plus the long-fork rule are equivalent to sequentia
       expect(check(History.from(events), unlimited).valid).toBe(isSequential(steps))
     }),
     { numRuns: propertyRuns(400) },
+    () => expect(outcomes.size).toBe(2),
   )
-  expect(outcomes.size).toBe(2)
 })

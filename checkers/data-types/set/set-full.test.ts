@@ -8,7 +8,6 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { createSetChecker } from './index.ts'
 
 const numRuns = propertyRuns(500)
-const seed = 20261121
 const set = createSetChecker({})
 
 /** Parses a history and spaces its events one millisecond apart, as Jepsen's `checker_test.clj` does. */
@@ -227,7 +226,7 @@ describe.each([false, true])('on random histories, linearizable: %s', (lineariza
           expect(showsLoss(ops)).toBe(true)
         }
       }),
-      { numRuns, seed },
+      { numRuns },
     )
   })
 })

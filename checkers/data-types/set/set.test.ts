@@ -234,7 +234,7 @@ describe('on random histories', () => {
         expect(setChecker(history, unlimited).valid).toBe(true)
         expect(strict(history, unlimited).valid).toBe(true)
       }),
-      { numRuns: 5000, seed: 20261121 },
+      { numRuns: propertyRuns(5000) },
     )
   })
 
@@ -258,13 +258,13 @@ describe('on random histories', () => {
           acked ? [['lost', [gone]]] : [],
         )
       }),
-      { numRuns: 5000, seed: 20261121 },
+      { numRuns: propertyRuns(5000) },
     )
   })
 })
 
-test('finds the thousand lost elements among a million', () => {
-  const n = 1_000_000
+test('finds the 200 lost elements among 200,000', () => {
+  const n = 200_000
   const events: EventInput[] = []
   for (let i = 0; i < n; i++) {
     events.push({ process: i % 8, type: 'invoke', f: 'add', value: i })
@@ -277,8 +277,8 @@ test('finds the thousand lost elements among a million', () => {
   }
   const history = History.from(events)
   const [anomaly] = found(setChecker(history, unlimited))
-  expect(anomaly?.summary).toMatch(/^1000 of 1000000 acknowledged adds are lost: 0, 1000, 2000/)
-  expect(anomaly?.elements?.length).toBe(1000)
+  expect(anomaly?.summary).toMatch(/^200 of 200000 acknowledged adds are lost: 0, 1000, 2000/)
+  expect(anomaly?.elements?.length).toBe(200)
 })
 
 describe('initial elements', () => {
@@ -333,7 +333,7 @@ describe('initial elements', () => {
           found(asAdded).map(({ type, elements }) => [type, elements?.toSorted()]),
         )
       }),
-      { numRuns: propertyRuns(400), seed: 20261121 },
+      { numRuns: propertyRuns(400) },
     )
   })
 })

@@ -8,7 +8,6 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { createTotalQueueChecker, totalQueueChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
-const seed = 20261121
 const judge = (...text: readonly string[]): Verdict => totalQueueChecker(lines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
@@ -182,7 +181,7 @@ describe('on random histories', () => {
         expect(verdict.valid === false).toBe(lost + unexpected.length + duplicated.length > 0)
         if (verdict.valid === true) expect(waiting).toBe(0)
       }),
-      { numRuns, seed },
+      { numRuns },
     )
   })
 
@@ -205,7 +204,7 @@ describe('on random histories', () => {
           for (const op of ops) expect(hasAnomaly(ops.filter((other) => other !== op))).toBe(false)
         }
       }),
-      { numRuns, seed },
+      { numRuns },
     )
   })
 })

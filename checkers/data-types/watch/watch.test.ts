@@ -9,7 +9,6 @@ import type { KeyChange } from './events.ts'
 import { createWatchChecker, type WatchOptions } from './index.ts'
 
 const numRuns = propertyRuns(400)
-const seed = 20261223
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
@@ -315,7 +314,7 @@ describe('on random histories', () => {
         expect(types.toSorted()).toEqual([...findWatchViolations(history)].toSorted())
         expectMinimalProofs(history, check)
       }),
-      { numRuns, seed },
+      { numRuns },
     )
   })
 })

@@ -5,7 +5,7 @@ import { type EventInput, History } from '../../core/history/history.ts'
 import { linearizable } from '../../strong-consistency/linearizable/index.ts'
 import { findWitness } from '../../strong-consistency/linearizable/witness.ts'
 import { bruteForceLinearizable } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import queue from '../queue.ts'
 
 interface Shape {
@@ -101,7 +101,7 @@ describe('a queue history with a few repeated elements', () => {
       unknown: fc.constantFrom(0, 0, 15),
       wrong: fc.boolean(),
     })
-    fc.assert(
+    assertWithCoverage(
       fc.property(fc.nat(100_000), shape, (seed, chosenShape) => {
         const history = simulateQueue(seed, chosenShape)
         const linear = bruteForceLinearizable(history, queue)
@@ -109,8 +109,8 @@ describe('a queue history with a few repeated elements', () => {
         expect(linearizable(queue)(history, tightLimits()).valid).toBe(linear)
         expect(findWitness(history, queue, tightLimits()).valid).toBe(linear)
       }),
-      { seed: 20261121, numRuns: propertyRuns(400) },
+      { numRuns: propertyRuns(400) },
+      () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(20),
     )
-    expect(Math.min(seen.true, seen.false)).toBeGreaterThan(20)
   })
 })

@@ -38,7 +38,7 @@ describe('the columns of a register history', () => {
         )
         expect(ours).toEqual(theirs.toSorted((a, b) => a.start - b.start))
       }),
-      { seed: 20261121, numRuns: 2000 },
+      { numRuns: 2000 },
     )
   })
 
@@ -101,7 +101,6 @@ describe('version numbers', () => {
           if (given === null) expect(version).toBe(key)
         }
       }),
-      { seed: 20261121 },
     )
   })
 })

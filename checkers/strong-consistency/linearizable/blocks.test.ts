@@ -7,7 +7,7 @@ import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import { bruteForceLinearizable, restrictToOperations } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { type ErrorRates, uniqueWriteHistories } from '../../testing/unique.ts'
 import { WriteBlocks } from './blocks.ts'
 import { decideFailedCas } from './failed-cas.ts'
@@ -47,7 +47,7 @@ describe('the block algorithm agrees with the search and with brute force', () =
   for (const [kind, odds] of Object.entries(kinds))
     test(kind, () => {
       const seen = { true: 0, false: 0, undefined: 0 }
-      fc.assert(
+      assertWithCoverage(
         fc.property(uniqueWriteHistories(8, odds), (history) => {
           const linear = bySearch(history)
           const found = byBlocks(history)
@@ -62,9 +62,11 @@ describe('the block algorithm agrees with the search and with brute force', () =
               false,
             )
         }),
-        { numRuns, seed: 20261121 },
+        { numRuns },
+        () => {
+          expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 25)
+          expect(seen.undefined).toBeLessThan((seen.true + seen.false) / 20)
+        },
       )
-      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 25)
-      expect(seen.undefined).toBeLessThan((seen.true + seen.false) / 20)
     })
 })

@@ -11,7 +11,7 @@ import {
   randomHistories,
   restrictToOperations,
 } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { casSubject, registerSubject } from '../../testing/subjects.ts'
 import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { findStaleReads } from './find-stale-reads.ts'
@@ -30,7 +30,7 @@ describe('the stale read finder', () => {
   for (const subject of [registerSubject, casSubject])
     test(`raises no false alarm on a ${subject.model.name}, and finds most violations`, () => {
       const seen = { refuted: 0, missed: 0 }
-      fc.assert(
+      assertWithCoverage(
         fc.property(randomHistories(subject, 7), (history) => {
           const all = toRegisterColumns(history, casRegister.registers!)
           const refuted = findStaleReads(all, new Set(all.key), () => {}).size > 0
@@ -38,9 +38,9 @@ describe('the stale read finder', () => {
           if (refuted) expect(linear).toBe(false)
           if (!linear) seen[refuted ? 'refuted' : 'missed']++
         }),
-        { numRuns, seed: 20261121 },
+        { numRuns },
+        () => expect(seen.refuted).toBeGreaterThan(seen.missed),
       )
-      expect(seen.refuted).toBeGreaterThan(seen.missed)
     })
 })
 
@@ -48,7 +48,7 @@ describe('a proof for registers with unique values', () => {
   test('is minimal: dropping any operation that no other depends on makes it linearizable', () => {
     let proofs = 0
     const histories = uniqueWriteHistories(9, { unknown: 10, wrong: 20, reportsFoundValue: true })
-    fc.assert(
+    assertWithCoverage(
       fc.property(histories, (history) => {
         const verdict = check(history, unlimited)
         if (verdict.valid !== false) return
@@ -69,9 +69,9 @@ describe('a proof for registers with unique values', () => {
           }
         }
       }),
-      { numRuns, seed: 20261121 },
+      { numRuns },
+      () => expect(proofs).toBeGreaterThan(numRuns / 6),
     )
-    expect(proofs).toBeGreaterThan(numRuns / 6)
   })
 
   test('contains both compare-and-sets when each expects the value of the other', () => {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import { bruteForceLinearizable, lines, randomHistories } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { casSubject } from '../../testing/subjects.ts'
 import { explainViolation } from './explain-violation.ts'
 
@@ -12,7 +12,7 @@ const numRuns = propertyRuns(3000)
 describe('the explanation of a violation', () => {
   test('never claims a stale read or an unwritten value in a linearizable history', () => {
     let right = 0
-    fc.assert(
+    assertWithCoverage(
       fc.property(randomHistories(casSubject, 7), (history) => {
         if (!bruteForceLinearizable(history, casRegister)) return
         right++
@@ -22,9 +22,9 @@ describe('the explanation of a violation', () => {
           expect(summary).toMatch(/^key .: (no order of these|.*not possible in any order$)/)
         }
       }),
-      { numRuns, seed: 20261121 },
+      { numRuns },
+      () => expect(right).toBeGreaterThan(numRuns / 4),
     )
-    expect(right).toBeGreaterThan(numRuns / 4)
   })
 
   test('mentions a failed write that would have explained the read', () => {

@@ -11,12 +11,11 @@ import {
   restrictToOperations,
   type TestedDataType,
 } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { generateLinearizableHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
 import plugin, { linearizable } from './index.ts'
 
-const seed = 20261121
 const check = linearizable(casRegister)
 
 describe('a register is linearizable when', () => {
@@ -222,7 +221,7 @@ describe('the checker agrees with brute force', () => {
     test(`on random histories of a ${name}`, () => {
       const checker = linearizable(subject.model)
       const seen = { true: 0, false: 0 }
-      fc.assert(
+      assertWithCoverage(
         fc.property(randomHistories(subject as TestedDataType<unknown>, 6), (history) => {
           const linear = bruteForceLinearizable(history, subject.model)
           seen[`${linear}`]++
@@ -234,9 +233,9 @@ describe('the checker agrees with brute force', () => {
             false,
           )
         }),
-        { numRuns, seed },
+        { numRuns },
+        () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 40),
       )
-      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 40)
     })
 })
 
@@ -264,7 +263,7 @@ describe('a proof', () => {
     test(`for a ${name} is minimal: dropping any operation that no other depends on makes it linearizable`, () => {
       const { model } = subject
       let proofs = 0
-      fc.assert(
+      assertWithCoverage(
         fc.property(randomHistories(subject, 8), (history) => {
           const verdict = linearizable(model)(history, unlimited)
           if (verdict.valid !== false) return
@@ -285,9 +284,9 @@ describe('a proof', () => {
             expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
           }
         }),
-        { numRuns: 1000, seed },
+        { numRuns: 1000 },
+        () => expect(proofs).toBeGreaterThan(100),
       )
-      expect(proofs).toBeGreaterThan(100)
     })
 
   test('of at most five operations is found when a stale read is injected into a long valid history', () => {
@@ -313,7 +312,7 @@ describe('a proof', () => {
         if (verdict.valid !== false) throw new Error('not found')
         expect(verdict.anomalies[0].ops.length).toBeLessThanOrEqual(5)
       }),
-      { numRuns: 200, seed },
+      { numRuns: 200 },
     )
   })
 })

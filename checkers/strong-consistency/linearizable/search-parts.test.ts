@@ -10,11 +10,10 @@ import {
   restrictToOperations,
   type TestedDataType,
 } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, FIXED_SEED, propertyRuns } from '../../testing/runs.ts'
 import { casSubject, kvSubject } from '../../testing/subjects.ts'
 import { linearizable } from './index.ts'
 
-const seed = 20261121
 const runs = propertyRuns(400)
 
 /**
@@ -100,7 +99,7 @@ describe('keys that are searched in turns', () => {
     test(`get the same verdict as when each key is checked alone: ${name}`, () => {
       const check = linearizable(model)
       const seen = { true: 0, false: 0 }
-      fc.assert(
+      assertWithCoverage(
         fc.property(of, (history) => {
           const verdict = check(history, unlimited)
           const alone = history.keys.map((key) => {
@@ -113,13 +112,13 @@ describe('keys that are searched in turns', () => {
           for (const { ops } of verdict.anomalies)
             expect(check(restrictToOperations(history, ops), unlimited).valid).toBe(false)
         }),
-        { numRuns: runs, seed },
+        { numRuns: runs },
+        () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 50),
       )
-      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 50)
     })
 
   test('are reported as a count of undecided keys when the limits end the search', () => {
-    const history = interleave(fc.sample(hardKey, { numRuns: 30, seed }))
+    const history = interleave(fc.sample(hardKey, { numRuns: 30, seed: FIXED_SEED }))
     const reasons = [25, 30, 35, 40].map((maxPolls) => {
       let polls = 0
       const limits = { exceeded: () => (++polls > maxPolls ? 'out of memory' : undefined) }

@@ -10,7 +10,7 @@ import {
   randomHistories,
   type TestedDataType,
 } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { generateLinearizableHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
 import { uniqueWriteHistories } from '../../testing/unique.ts'
@@ -56,7 +56,7 @@ describe('the search, with all pruning rules on from the start or all off,', () 
     test(`agrees with brute force on ${name}, and finds valid linearizations`, () => {
       const model: Model = name.startsWith('key') ? kvSubject.model : (casRegister as Model)
       const seen = { true: 0, false: 0 }
-      fc.assert(
+      assertWithCoverage(
         fc.property(arbitrary, fc.boolean(), (history, all) => {
           const linear = bruteForceLinearizable(history, model)
           seen[`${linear}`]++
@@ -64,9 +64,9 @@ describe('the search, with all pruning rules on from the start or all off,', () 
           expect(orders !== undefined).toBe(linear)
           if (orders !== undefined) expect(findOrderError(history, model, orders)).toBeUndefined()
         }),
-        { numRuns, seed: 20261121 },
+        { numRuns },
+        () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 30),
       )
-      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 30)
     })
 })
 

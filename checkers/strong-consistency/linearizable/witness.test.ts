@@ -9,7 +9,7 @@ import {
   randomHistories,
   type TestedDataType,
 } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { generateLinearizableHistory } from '../../testing/stores.ts'
 import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
 import { uniqueWriteHistories } from '../../testing/unique.ts'
@@ -47,7 +47,7 @@ describe('findWitness', () => {
   for (const [name, { model, histories }] of Object.entries(subjects))
     test(`agrees with the checker on histories of ${name}, and locates the first impossible completion`, () => {
       const seen = { true: 0, false: 0 }
-      fc.assert(
+      assertWithCoverage(
         fc.property(histories, (history) => {
           const found = findWitness(history, model, unlimited)
           expect(found.valid).toBe(linearizable(model)(history, unlimited).valid)
@@ -62,9 +62,9 @@ describe('findWitness', () => {
           expect(bruteForceLinearizable(until, model)).toBe(false)
           expect(findOrderError(before, model, [{ key: found.partial.key, ops }])).toBeUndefined()
         }),
-        { numRuns, seed: 20261121 },
+        { numRuns },
+        () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 20),
       )
-      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 20)
     })
 
   test('returns an order with every operation for a long history with unique values', () => {

@@ -8,7 +8,7 @@ import kv from '../../models/kv.ts'
 import { restrictHistory } from '../../shared/minimize.ts'
 import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import { randomHistories, restrictToOperations } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { randomImplications } from '../../testing/sequential-histories.ts'
 import { bruteForceSequential } from '../../testing/sequential-oracle.ts'
 import { casSubject, kvSubject } from '../../testing/subjects.ts'
@@ -17,7 +17,6 @@ import { AlternatingSearch, decideByBlocks } from './decide-sequential.ts'
 import { sequential } from './index.ts'
 import { groupByProcess } from './program.ts'
 
-const seed = 20261121
 const runs = propertyRuns(200)
 
 describe('the verdict agrees with brute force or the general search', () => {
@@ -45,7 +44,7 @@ describe('the verdict agrees with brute force or the general search', () => {
     test(`on ${name}, and each proof is minimal`, () => {
       const check = sequential(model)
       const seen = { true: 0, false: 0 }
-      fc.assert(
+      assertWithCoverage(
         fc.property(histories, (history) => {
           const consistent = bruteForceSequential(history, model)
           seen[`${consistent}`]++
@@ -54,9 +53,9 @@ describe('the verdict agrees with brute force or the general search', () => {
           if (verdict.valid !== false) return
           for (const { ops } of verdict.anomalies) expectMinimalProof(history, model, ops)
         }),
-        { numRuns: runs, seed },
+        { numRuns: runs },
+        () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 20),
       )
-      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(runs / 20)
     })
 
   /** Asserts that the proof is a violation, and that dropping any operation that no other depends on makes it valid. */
@@ -82,7 +81,7 @@ describe('the verdict agrees with brute force or the general search', () => {
   test('on writes whose order follows only from all reads together', () => {
     const seen = { true: 0, false: 0 }
     let decided = 0
-    fc.assert(
+    assertWithCoverage(
       fc.property(randomImplications(4, 12), (history) => {
         const blocks = decideByBlocks(toRegisterColumns(history, casRegister.registers!), unlimited)
         const search = new AlternatingSearch(
@@ -101,8 +100,8 @@ describe('the verdict agrees with brute force or the general search', () => {
           new AlternatingSearch(groupByProcess(again, casRegister), unlimited, '').run().valid,
         ).toBe(false)
       }),
-      { numRuns: runs / 4, seed },
+      { numRuns: runs / 4 },
+      () => expect(Math.min(seen.true, seen.false, decided)).toBeGreaterThan(runs / 200),
     )
-    expect(Math.min(seen.true, seen.false, decided)).toBeGreaterThan(runs / 200)
   })
 })

@@ -18,7 +18,6 @@ import { createRwRegisterChecker } from '../rw-register.ts'
 import type { DataType } from './initial.ts'
 
 const numRuns = propertyRuns(30)
-const seed = Number(process.env.SCHISM_SEED ?? 20261218)
 
 const checkers: Readonly<Record<DataType, (level: string, initial?: InitialState) => Checker>> = {
   'list-append': (level, initials = {}) => createListAppendChecker(level, { initials }),
@@ -102,7 +101,7 @@ describe.each(types)('%s', (type) => {
           expect(isVacuous || verdict.valid).toBe(!found.has(requested))
         },
       ),
-      { numRuns, seed },
+      { numRuns },
     )
   })
 
@@ -118,7 +117,7 @@ describe.each(types)('%s', (type) => {
           expect(satisfiesLevel(restrictToOperations(history, ops), { kind, given })).toBe(false)
         }
       }),
-      { numRuns, seed },
+      { numRuns },
     )
   })
 })
@@ -133,6 +132,6 @@ test('a history that is valid at a level is valid at every weaker level', () => 
           for (const weaker of listImpliedLevels(level))
             expect([weaker, valid(weaker)]).toEqual([weaker, true])
     }),
-    { numRuns: Math.ceil(numRuns / 10), seed },
+    { numRuns: Math.ceil(numRuns / 10) },
   )
 })

@@ -3,11 +3,10 @@ import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { restrictToOperations } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { bruteForceKAtomic } from '../../testing/staleness-oracle.ts'
 import { boundedStaleness } from './index.ts'
 
-const seed = 20261121
 const runs = propertyRuns(600)
 
 /** Histories of one register with unique values, in which reads may return old values. */
@@ -57,7 +56,7 @@ const numbers = (text: number | string | undefined): number[] =>
 
 test('the reported k of k-atomicity is exact for k <= 2, and is a correct range for larger k', () => {
   const seen = new Map<string, number>()
-  fc.assert(
+  assertWithCoverage(
     fc.property(histories, (history) => {
       const verdict = boundedStaleness({})(history, unlimited)
       expect(verdict.valid).toBe(true)
@@ -73,14 +72,17 @@ test('the reported k of k-atomicity is exact for k <= 2, and is a correct range 
         expect(atMost).toBeGreaterThanOrEqual(k)
       }
     }),
-    { numRuns: runs, seed },
+    { numRuns: runs },
+    () => {
+      for (const kind of ['1', '2', 'bounds meet'])
+        expect(seen.get(kind)).toBeGreaterThan(runs / 50)
+    },
   )
-  for (const kind of ['1', '2', 'bounds meet']) expect(seen.get(kind)).toBeGreaterThan(runs / 50)
 })
 
 test('the reported staleness is the smallest Δ that brute force accepts', () => {
   const seen = { zero: 0, more: 0 }
-  fc.assert(
+  assertWithCoverage(
     fc.property(histories, (ticks) => {
       // Use integer milliseconds so that Δ is an integer too, and give each event a distinct time.
       const history = History.from(
@@ -92,15 +94,15 @@ test('the reported staleness is the smallest Δ that brute force accepts', () =>
       expect(bruteForceKAtomic(history, 1, delta)).toBe(true)
       if (delta > 0) expect(bruteForceKAtomic(history, 1, delta - 1)).toBe(false)
     }),
-    { numRuns: runs / 2, seed },
+    { numRuns: runs / 2 },
+    () => expect(Math.min(seen.zero, seen.more)).toBeGreaterThan(runs / 20),
   )
-  expect(Math.min(seen.zero, seen.more)).toBeGreaterThan(runs / 20)
 })
 
 for (const versions of [1, 2, 3])
   test(`with a bound of ${versions} versions, verdicts match brute force and each proof is minimal`, () => {
     let proofs = 0
-    fc.assert(
+    assertWithCoverage(
       fc.property(histories, (history) => {
         const verdict = boundedStaleness({ versions })(history, unlimited)
         if (verdict.valid !== 'unknown')
@@ -127,7 +129,7 @@ for (const versions of [1, 2, 3])
           if (complete) expect(bruteForceKAtomic(rest, versions)).toBe(true)
         }
       }),
-      { numRuns: runs / 2, seed },
+      { numRuns: runs / 2 },
+      () => expect(proofs).toBeGreaterThan(runs / 300),
     )
-    expect(proofs).toBeGreaterThan(runs / 300)
   })

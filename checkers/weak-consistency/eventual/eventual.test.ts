@@ -8,7 +8,6 @@ import { propertyRuns } from '../../testing/runs.ts'
 import { createEventualChecker, eventualChecker } from './index.ts'
 
 const numRuns = propertyRuns(500)
-const seed = 20261121
 
 /** Parses a history from lines of the form `NODE PROCESS TYPE F[@KEY] VALUE`, where VALUE is JSON. Events are 100 ms apart. */
 const parseHistory = (...text: readonly string[]): History =>
@@ -270,7 +269,7 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
             expected.length > 0 || ![...history.operations()].some(isOkRead) ? 'unknown' : true,
           )
       }),
-      { numRuns, seed },
+      { numRuns },
     )
   })
 
@@ -287,7 +286,7 @@ describe.each(['set', 'register'] as const)('on random histories of a %s', (kind
             expect(showsAnomaly(ops.filter((other) => other !== op))).toBe(false)
         }
       }),
-      { numRuns, seed },
+      { numRuns },
     )
   })
 })

@@ -48,6 +48,6 @@ test('with repeated values, the verdicts respect the implications between levels
           if (verdicts.get(weaker) === false) expect(verdicts.get(name)).toBe(false)
         }
     }),
-    { seed: 20261121, numRuns: propertyRuns(60) },
+    { numRuns: propertyRuns(60) },
   )
 })

@@ -4,14 +4,14 @@ import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import queue from '../../models/queue.ts'
 import { lines } from '../../testing/histories.ts'
-import { propertyRuns } from '../../testing/runs.ts'
+import { propertyRuns, testSeed } from '../../testing/runs.ts'
 import { generateStoreHistory, type StoreKind } from '../../testing/stores.ts'
 import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { weakHistories } from '../../testing/weak-histories.ts'
 import spectrum from './index.ts'
 import { type ConsistencyLevel, levels, listWeakerLevels } from './levels.ts'
 
-const runs = { seed: 20261121, numRuns: propertyRuns(140) }
+const runs = { numRuns: propertyRuns(140) }
 const histories = fc.oneof(
   uniqueWriteHistories(9, { unknown: 15, wrong: 25, reportsFoundValue: true }),
   weakHistories({ operations: 9, unique: true, indeterminate: 2 }),
@@ -131,7 +131,7 @@ describe('a simulated store of kind', () => {
     '%s always satisfies %s and every weaker level',
     (kind, promised) => {
       for (const size of sizes)
-        for (let seed = 0; seed < runs.numRuns >> 5; seed++) {
+        for (let seed = testSeed; seed < testSeed + (runs.numRuns >> 5); seed++) {
           const history = generateStoreHistory(kind as StoreKind, seed, size)
           for (const level of levels.filter(({ name }) => promised.includes(name)))
             for (const kept of [level, ...listWeakerLevels(level)])

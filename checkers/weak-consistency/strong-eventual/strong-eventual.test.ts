@@ -16,7 +16,6 @@ const gCounter = typeNamed('g-counter')
 const orSet = typeNamed('or-set')
 const lwwRegister = typeNamed('lww-register')
 
-const seed = 20261121
 const anomaliesIn = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 const update = (process: number, f: string, value: object, chosen: object = {}): string[] => [
@@ -270,7 +269,7 @@ describe.each(crdtDefinitions)('on random histories of a $name', (crdt) => {
         expect(types.includes('reversed-timestamps')).toBe(hasReversedTimestamps(history, crdt))
         expectMinimalProofs(history, check)
       }),
-      { numRuns, seed },
+      { numRuns },
     )
   })
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { inheritedNames, oddEdits, withEdits } from '../../../checkers/testing/odd-values.ts'
-import { propertyRuns } from '../../../checkers/testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../../checkers/testing/runs.ts'
 import { loadPlugIns } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
@@ -38,7 +38,7 @@ test('a randomly corrupted schedule is either accepted or refused with an error 
     ([, { needs }]) => !needs.some((need) => /version|member/i.test(need)),
   )
   let refused = 0
-  fc.assert(
+  assertWithCoverage(
     fc.property(fc.constantFrom(...plain), fc.nat(9), oddEdits(), ([name, fault], nth, edits) => {
       const episode = { for: 1, fault: name, plan: fault.plan(topology, random(nth), nth) }
       const episodes = [
@@ -48,8 +48,8 @@ test('a randomly corrupted schedule is either accepted or refused with an error 
       if (findRefusal(JSON.stringify(withEdits({ episodes }, edits))) !== undefined) refused++
     }),
     { numRuns: propertyRuns(60) },
+    () => expect(refused).toBeGreaterThan(0),
   )
-  expect(refused).toBeGreaterThan(0)
 })
 
 test.each(inheritedNames)('the target %s is unknown', (name) => {

@@ -6,13 +6,12 @@ import type { History } from '../../../core/history/history.ts'
 import type { Model } from '../../../core/model.ts'
 import { splitIntoParts } from '../../../shared/part.ts'
 import { bruteForceLinearizable, restrictToOperations } from '../../../testing/histories.ts'
-import { propertyRuns } from '../../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../../testing/runs.ts'
 import { collectionKinds } from '../../../testing/subjects-collections.ts'
 import { uniqueElementHistories } from '../../../testing/unique-collections.ts'
 import { createProblem, createSearch } from '../problem.ts'
 import { decidePart } from './decide-part.ts'
 
-const seed = 20261121
 const numRuns = propertyRuns(240)
 
 const isLinearizableBySearch = (history: History, model: Model): boolean =>
@@ -33,7 +32,7 @@ for (const kind of collectionKinds)
 
       test('gets the same verdict as from the general search', () => {
         const seen = { right: 0, wrong: 0, undecided: 0 }
-        fc.assert(
+        assertWithCoverage(
           fc.property(uniqueElementHistories(kind, 12, faults), (history) => {
             const expected = isLinearizableBySearch(history, model)
             for (const part of splitIntoParts(history, model)) {
@@ -53,17 +52,18 @@ for (const kind of collectionKinds)
               } else seen.undecided++
             }
           }),
-          { numRuns, seed },
+          { numRuns },
+          () => {
+            expect(Math.min(seen.right, seen.wrong)).toBeGreaterThan(numRuns / 20)
+            expect(seen.undecided).toBeLessThan(numRuns / 20)
+            if (faults.unknown === 0) expect(seen.undecided).toBe(0)
+          },
         )
-        expect(Math.min(seen.right, seen.wrong)).toBeGreaterThan(numRuns / 20)
-        if (process.env.SCHISM_RUNS) console.log(model.name, name, seen)
-        expect(seen.undecided).toBeLessThan(numRuns / 20)
-        if (faults.unknown === 0) expect(seen.undecided).toBe(0)
       })
 
       test('gets proofs that violate the model and are minimal', () => {
         let proofs = 0
-        fc.assert(
+        assertWithCoverage(
           fc.property(uniqueElementHistories(kind, 8, faults), (history) => {
             const [part] = splitIntoParts(history, model)
             if (part === undefined) return
@@ -86,8 +86,8 @@ for (const kind of collectionKinds)
               expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
             }
           }),
-          { numRuns, seed },
+          { numRuns },
+          () => expect(proofs).toBeGreaterThan(numRuns / 40),
         )
-        expect(proofs).toBeGreaterThan(numRuns / 40)
       })
     })

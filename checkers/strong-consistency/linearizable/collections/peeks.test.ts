@@ -3,12 +3,10 @@ import { describe, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../../core/checker.ts'
 import { type EventInput, History } from '../../../core/history/history.ts'
 import { bruteForceLinearizable, restrictToOperations } from '../../../testing/histories.ts'
-import { propertyRuns } from '../../../testing/runs.ts'
+import { assertWithCoverage, FIXED_SEED, propertyRuns } from '../../../testing/runs.ts'
 import { type CollectionKind, collectionKinds } from '../../../testing/subjects-collections.ts'
 import { uniqueElementHistories } from '../../../testing/unique-collections.ts'
 import { linearizable } from '../index.ts'
-
-const seed = 20261226
 
 /**
  * Builds a history of four clients on a correct collection that grows to hundreds of elements. With `hasWrongPeek`, one peek
@@ -19,7 +17,7 @@ const longHistory = ({ insert, remove, next }: CollectionKind, hasWrongPeek: boo
   const items: number[] = []
   const open = new Map<number, EventInput>()
   let wrong: number | undefined
-  const randomNumbers = fc.sample(fc.noBias(fc.nat(399)), { numRuns: 6000, seed })
+  const randomNumbers = fc.sample(fc.noBias(fc.nat(399)), { numRuns: 6000, seed: FIXED_SEED })
   randomNumbers.forEach((random, turn) => {
     const process = random % 4
     const completion = open.get(process)
@@ -52,7 +50,7 @@ describe.each(collectionKinds)('a $model.name with peeks', (kind) => {
   test('gets the same verdict as from brute force, and its proof violates the model on its own', () => {
     const seen = { true: 0, false: 0 }
     const histories = uniqueElementHistories(kind, 8, { wrong: 25, unknown: 10, peeks: 60 })
-    fc.assert(
+    assertWithCoverage(
       fc.property(histories, (history) => {
         const verdict = check(history, unlimited)
         const expected = bruteForceLinearizable(history, kind.model)
@@ -66,10 +64,9 @@ describe.each(collectionKinds)('a $model.name with peeks', (kind) => {
             ),
           ).toBe(false)
       }),
-      // A smaller sample would contain too few histories of one verdict.
-      { numRuns: Math.max(250, propertyRuns(50)), seed },
+      { numRuns: propertyRuns(250) },
+      () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(12),
     )
-    expect(Math.min(seen.true, seen.false)).toBeGreaterThan(12)
   })
 
   test('is decided when it holds hundreds of elements', () => {

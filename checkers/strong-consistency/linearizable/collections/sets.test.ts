@@ -13,12 +13,11 @@ import {
   restrictToOperations,
   type TestedDataType,
 } from '../../../testing/histories.ts'
-import { propertyRuns } from '../../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../../testing/runs.ts'
 import { collectionSubjects } from '../../../testing/subjects-collections.ts'
 import { createProblem, createSearch } from '../problem.ts'
 import { decidePart } from './decide-part.ts'
 
-const seed = 20261121
 const numRuns = propertyRuns(300)
 
 /** Runs `decidePart` and searches the parts that it leaves undecided. `left` counts those parts. */
@@ -99,7 +98,7 @@ describe('decidePart agrees with brute force on', () => {
   for (const [name, { histories, maxUndecided }] of Object.entries(cases))
     test(name, () => {
       const seen = { true: 0, false: 0, left: 0, atOnce: 0 }
-      fc.assert(
+      assertWithCoverage(
         fc.property(histories, (history) => {
           const linear = bruteForceLinearizable(history, set)
           const { valid, left, ops } = decideAndSearch(history, set)
@@ -110,24 +109,25 @@ describe('decidePart agrees with brute force on', () => {
           seen.atOnce++
           expect(bruteForceLinearizable(restrictToOperations(history, ops), set)).toBe(false)
         }),
-        { numRuns, seed },
+        { numRuns },
+        () => {
+          expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 20)
+          expect(seen.left / numRuns).toBeLessThan(maxUndecided)
+        },
       )
-      if (process.env.SCHISM_RUNS) console.log(name, seen)
-      expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 20)
-      expect(seen.left / numRuns).toBeLessThan(maxUndecided)
     })
 
   test('multi-register histories, which it splits into independent registers', () => {
     const subject = collectionSubjects.find(({ model }) => model.name === 'multi-register')!
     let splitCount = 0
-    fc.assert(
+    assertWithCoverage(
       fc.property(randomHistories(subject, 6), (history) => {
         const { valid, left } = decideAndSearch(history, multiRegister)
         if (left > splitIntoParts(history, multiRegister).length) splitCount++
         expect(valid).toBe(bruteForceLinearizable(history, multiRegister))
       }),
-      { numRuns, seed },
+      { numRuns },
+      () => expect(splitCount).toBeGreaterThan(numRuns / 20),
     )
-    expect(splitCount).toBeGreaterThan(numRuns / 20)
   })
 })

@@ -11,7 +11,7 @@ import {
 } from '../../../testing/databases.ts'
 import { restrictToOperations } from '../../../testing/histories.ts'
 import { satisfiesLevel } from '../../../testing/isolation-oracle.ts'
-import { propertyRuns } from '../../../testing/runs.ts'
+import { propertyRuns, testSeed } from '../../../testing/runs.ts'
 import { hasValidExecution, type StoreLevel, storeLevels } from '../../../testing/store-oracle.ts'
 import { seededRandom } from '../../../testing/stores.ts'
 import { createHistoryBuilders } from '../../../testing/transactions.ts'
@@ -27,7 +27,10 @@ import { isValidCommitOrder } from './replay.ts'
 import { CommitOrderSearchAttempt, type SearchResult, searchCommitOrder } from './search.ts'
 
 const RUNS = propertyRuns(60)
-const seeds = (count: number): number[] => Array.from({ length: count }, (_, seed) => seed)
+const seeds = (count: number, first = testSeed): number[] =>
+  Array.from({ length: count }, (_, nth) => first + nth)
+/** For tests that need both verdicts. The fixed seeds alone give them, so these tests cannot fail by bad luck. */
+const fixedAndNewSeeds = (count: number): number[] => [...seeds(count, 0), ...seeds(count)]
 const names = Object.keys(storeLevels) as StoreLevel[]
 
 const historyOf = (database: DatabaseOptions): History =>
@@ -71,7 +74,7 @@ describe('short histories', () => {
   ])(
     'with %s get the same verdict as brute force, and each proof violates the level by itself',
     (_, more) => {
-      const verdicts = seeds(RUNS).map((seed) => {
+      const verdicts = fixedAndNewSeeds(RUNS).map((seed) => {
         const [history, level] = [smallHistory(seed, more), names[seed % names.length]!]
         const verdict = createRwRegisterChecker(level)(history, unlimited)
         if (!isVacuous(verdict))
@@ -166,7 +169,7 @@ describe('long histories', () => {
   })
 
   test('get the same verdict as the short history that is embedded in them', () => {
-    const verdicts = seeds(RUNS / 5).map((seed) => {
+    const verdicts = fixedAndNewSeeds(RUNS / 5).map((seed) => {
       const level = seed % 2 === 0 ? 'serializable' : 'snapshot-isolation'
       const short = smallHistory(seed, { transactions: 8, keys: 3, staleReads: 4, faults: 0 })
       const committed = [...short.operations()].filter(({ outcome }) => outcome === 'ok')
@@ -202,7 +205,7 @@ describe('long histories', () => {
 
   test('with a violation are unknown if the time limit is too short, and invalid with every longer limit', () => {
     const history = historyOf({ ...long, transactions: 400, planted: CYCLE_IN_EVERY_VERSION_ORDER })
-    const verdicts = seeds(40).map((polls) => {
+    const verdicts = fixedAndNewSeeds(40).map((polls) => {
       let left = polls
       const exceeded = () => (left-- > 0 ? undefined : 'out of time')
       return createRwRegisterChecker('serializable')(history, { exceeded }).valid

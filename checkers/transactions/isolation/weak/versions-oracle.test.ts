@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import type { History } from '../../../core/history/history.ts'
 import { transactionalHistories } from '../../../testing/isolation-histories.ts'
-import { propertyRuns } from '../../../testing/runs.ts'
+import { assertWithCoverage, propertyRuns } from '../../../testing/runs.ts'
 import { createRwRegisterChecker } from '../../rw-register.ts'
 
 const numRuns = propertyRuns(60)
@@ -145,7 +145,7 @@ const satisfiedAdyaLevels = (history: History): ReadonlySet<string> => {
 
 test('an Adya level that the checker reports as violated is violated under every version order', () => {
   let checkedHistories = 0
-  fc.assert(
+  assertWithCoverage(
     fc.property(transactionalHistories('rw-register', 5), (history) => {
       const { stats = {} } = createRwRegisterChecker('causal')(history, unlimited)
       const broken = `${stats.not}, ${stats.alsoNot}`.split(', ')
@@ -157,6 +157,6 @@ test('an Adya level that the checker reports as violated is violated under every
       expect(wrong.filter((level) => holds.has(level))).toEqual([])
     }),
     { numRuns },
+    () => expect(checkedHistories).toBeGreaterThan(0),
   )
-  expect(checkedHistories).toBeGreaterThan(0)
 })
