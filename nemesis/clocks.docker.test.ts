@@ -142,7 +142,7 @@ describe('clock faults', () => {
           expectOffset(await measureRedisOffset(cluster, 'r1'), 0)
           await cluster.processes!.kill(['r2'])
           await cluster.processes!.start(['r2'])
-          await wait(300)
+          await cluster.awaitReady(60_000, neverAborted)
           expectOffset(await measureRedisOffset(cluster, 'r2'), HOUR_MS)
         },
       )

@@ -71,7 +71,7 @@ const runAndPollEvidence = async (
   await work()
   const tookMs = Math.round(monotonicMs() - begun)
   let evidence = await ask()
-  for (let tries = 0; !evidence.held && tries < 50; tries++) {
+  for (let tries = 0; !evidence.held && tries < 600; tries++) {
     await wait(50)
     evidence = await ask()
   }

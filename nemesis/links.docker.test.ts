@@ -89,6 +89,18 @@ const readKernelCounter = async (node: string, name: string): Promise<number> =>
   return Number(lines[at + 1]?.split(' ')[lines[at]!.split(' ').indexOf(name)])
 }
 
+/** Writes at a member until a counter of its kernel exceeds `before`. Which packets a fault hits is a matter of chance. */
+const writeUntilCounted = (node: string, counter: string, before: number) =>
+  expect
+    .poll(() => timeWrites(node, 5).then(() => readKernelCounter(node, counter)), {
+      timeout: 120_000,
+    })
+    .toBeGreaterThan(before)
+
+/** Writes at a member until one write takes longer than `thanMs`. */
+const awaitWriteSlowerThan = (node: string, thanMs: number) =>
+  expect.poll(() => maxWriteMs(node, 5), { timeout: 120_000 }).toBeGreaterThan(thanMs)
+
 /** Injects a fault, waits for its evidence and runs `look`. Always heals, and then waits for evidence of the healing. */
 const withFault = async <P extends Json, D extends Json>(
   fault: Fault<P, D>,
@@ -137,12 +149,11 @@ describe('etcd', () => {
 
   it('retransmits packets over lossy links, which slows writes', async () => {
     const node = await awaitLeader()
-    const countRetransmits = () => readKernelCounter(node, 'TCPLostRetransmit')
-    const before = await countRetransmits()
+    const before = await readKernelCounter(node, 'TCPLostRetransmit')
     await withFault(loss, { links: { of: [node], with: 'all' }, percent: 30 }, async () => {
-      expect(await maxWriteMs(node, 12)).toBeGreaterThan(150)
+      await awaitWriteSlowerThan(node, 150)
+      await writeUntilCounted(node, 'TCPLostRetransmit', before)
     })
-    expect(await countRetransmits()).toBeGreaterThan(before)
     await awaitWriteFasterThan(node, 150)
   })
 
@@ -150,28 +161,23 @@ describe('etcd', () => {
     const node = await awaitLeader()
     const before = await readKernelCounter(node, 'TCPDSACKOldSent')
     await withFault(duplicate, { links: { of: [node] }, percent: 50 }, async () => {
-      expect(await minWriteMs(node, 10)).toBeLessThan(2000)
+      await awaitWriteFasterThan(node, 2000)
+      await writeUntilCounted(node, 'TCPDSACKOldSent', before)
     })
-    expect(await readKernelCounter(node, 'TCPDSACKOldSent')).toBeGreaterThan(before)
   })
 
   it('receives TCP segments out of order over links that reorder', async () => {
     const node = await awaitLeader()
     const before = await readKernelCounter(node, 'TCPOFOQueue')
-    await withFault(
-      reorder,
-      { links: { of: [node], with: 'all' }, percent: 30, gapMs: 20 },
-      async () => {
-        await timeWrites(node, 20)
-      },
+    await withFault(reorder, { links: { of: [node], with: 'all' }, percent: 30, gapMs: 20 }, () =>
+      writeUntilCounted(node, 'TCPOFOQueue', before),
     )
-    expect(await readKernelCounter(node, 'TCPOFOQueue')).toBeGreaterThan(before)
   })
 
   it('has slow writes while packets are corrupted', async () => {
     const node = await awaitLeader()
     await withFault(corrupt, { links: { of: [node], with: 'all' }, percent: 20 }, async () => {
-      expect(await maxWriteMs(node, 30)).toBeGreaterThan(150)
+      await awaitWriteSlowerThan(node, 150)
     })
     await awaitWriteFasterThan(node, 150)
   })

@@ -129,8 +129,10 @@ describe('a docker cluster', () => {
   it('that is interrupted during startup leaves no containers, networks or volumes', async () => {
     const interrupt = new AbortController()
     const request = toyRequest({ signal: interrupt.signal })
-    setTimeout(() => interrupt.abort(new Error('interrupted')), 600)
-    await expect(dockerCluster.up(request)).rejects.toThrow('interrupted')
+    const interrupted = expect(dockerCluster.up(request)).rejects.toThrow('interrupted')
+    await expect.poll(() => listLeftovers(request.runId), { interval: 10 }).not.toEqual([])
+    interrupt.abort(new Error('interrupted'))
+    await interrupted
     expect(await listLeftovers(request.runId)).toEqual([])
   })
 

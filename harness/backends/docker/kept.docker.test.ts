@@ -1,14 +1,16 @@
-/** A cluster that is left running for inspection. */
+/**
+ * A cluster that is left running for inspection, and `schism clean`. No other test may run that command, because it would
+ * remove the cluster too early.
+ */
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
+import { jsonOutputSchemas } from '../../../results/archive/documents.ts'
+import { pathInPackage } from '../../base/version.ts'
 import { openEngine } from '../shared/engine/engine.ts'
 import { cleanLeftovers } from './remove.ts'
 import { listLeftovers, toyRequest } from './testing/toy-cluster.ts'
 
-// Retried, because another test may run `schism clean` at the wrong moment.
-test('a kept cluster survives its controller and a normal clean-up, but not one with `kept`', {
-  retry: 1,
-}, async () => {
+test('a kept cluster survives its controller and the clean-up before a run, but not `schism clean`', async () => {
   const { runId } = toyRequest()
   const script = `
     const { dockerCluster } = await import(${JSON.stringify(`${import.meta.dirname}/docker.ts`)})
@@ -26,7 +28,9 @@ test('a kept cluster survives its controller and a normal clean-up, but not one 
     await cleanLeftovers(openEngine(), { all: false })
     expect((await openEngine().getContainer(container).inspect()).State.Running).toBe(true)
   } finally {
-    await cleanLeftovers(openEngine(), { all: false, kept: true })
+    const cleaned = await execa('node', [pathInPackage('bin/schism.mjs'), 'clean', '--json'])
+    const document = JSON.parse(cleaned.stdout)
+    expect(jsonOutputSchemas.clean!.parse(document)).toEqual(document)
   }
   expect(await listLeftovers(runId)).toEqual([])
 })

@@ -6,7 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { readAgentProgram } from './agent.ts'
 import { createVdsoAccess, type MappedProcess, type VdsoAccess, type VdsoWrite } from './memory.ts'
 
@@ -33,16 +33,17 @@ beforeAll(async () => {
       if (Number(to) === id) return out === '-' ? '' : Buffer.from(out, 'hex').toString()
     }
   })
-  sleeping = await mapped(start('sleep', '60'))
-  busy = await mapped(start('perl', '-e', '1 while 1'))
+  sleeping = await mapped(start('sleep', '600'), /\(sleep\) S/)
+  // Perl changes its name once it has loaded.
+  busy = await mapped(start('perl', '-e', '$0 = "busy"; 1 while 1'), /\(busy\) R/)
 })
 afterAll(() => {
   for (const child of started) child.kill('SIGKILL')
 })
 
-/** Waits for a child to exec its program, and finds its vDSO. */
-const mapped = async ({ pid = 0 }: ChildProcess): Promise<MappedProcess> => {
-  await new Promise((resolve) => setTimeout(resolve, 200))
+/** Waits until a child has the expected name and state, and finds its vDSO. */
+const mapped = async ({ pid = 0 }: ChildProcess, state: RegExp): Promise<MappedProcess> => {
+  await vi.waitUntil(() => state.test(readFileSync(`/proc/${pid}/stat`, 'utf8')), 30_000)
   const line = /^(\w+)-\w+ .*\[vdso\]$/m.exec(readFileSync(`/proc/${pid}/maps`, 'utf8'))
   return { pid, base: Number.parseInt(line![1]!, 16) }
 }

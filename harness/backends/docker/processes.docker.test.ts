@@ -116,7 +116,9 @@ describe('the processes of a docker cluster', () => {
     const folder = await mkdtemp(join(tmpdir(), 'logs-'))
     await processes().kill(['n1'])
     await processes().start(['n1'])
-    await wait(200)
+    // The program logs its start before it counts.
+    const counted = await readCounter(cluster, 'n1')
+    await expect.poll(() => readCounter(cluster, 'n1'), patience).toBeGreaterThan(counted)
     await processes().kill(['n1'])
     await logDuration('logs', () => cluster.saveLogs(folder))
     const log = await readFile(join(folder, 'n1.log'), 'utf8')

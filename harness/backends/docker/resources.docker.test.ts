@@ -30,8 +30,9 @@ const MB = 2 ** 20
 
 /** Measures the fraction of a core that a node uses. */
 const share = async (node: string): Promise<number> => {
-  const before = (await cluster.processes!.state(node)).cpuNs!
+  // The measured time includes both queries, so a slow host cannot make the share look larger.
   const begun = performance.now()
+  const before = (await cluster.processes!.state(node)).cpuNs!
   await wait(500)
   const after = (await cluster.processes!.state(node)).cpuNs!
   return (after - before) / 1e6 / (performance.now() - begun)
@@ -43,9 +44,8 @@ describe('a CPU limit', () => {
     await expect.poll(() => share('n1'), { timeout: 30_000 }).toBeGreaterThan(0.11)
     await logDuration('limit cpu', () => resources().limitCpu({ n1: 0.05 }))
     expect(await share('n1')).toBeLessThan(0.1)
-    const use = await resources().cpu('n1')
-    expect(use!.limitCores).toBe(0.05)
-    expect(use!.throttled).toBeGreaterThan(2)
+    expect((await resources().cpu('n1'))!.limitCores).toBe(0.05)
+    await expect.poll(async () => (await resources().cpu('n1'))!.throttled).toBeGreaterThan(2)
     await cluster.processes!.kill(['n1'])
     expect(await resources().cpu('n1')).toBeUndefined()
     await cluster.processes!.start(['n1'])

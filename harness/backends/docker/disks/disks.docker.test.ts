@@ -26,7 +26,6 @@ import {
 import { describeAgentStorage } from './storage.ts'
 
 const signal = new AbortController().signal
-const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 const needs = { 'lose-unsynced': ['processes', 'volume'] } as const
 
 describe('data folders on per-node file systems', () => {
@@ -43,7 +42,8 @@ describe('data folders on per-node file systems', () => {
   it('lose only their unsynced writes in a power failure', async () => {
     await cluster.exec('n1', ['sh', '-c', 'echo kept > /data/kept; sync -f /data'])
     const synced = await readCounter(cluster, 'n1')
-    await wait(300)
+    // The node must need a second to count as far again, or it could catch up before the last query below.
+    await expect.poll(() => readCounter(cluster, 'n1')).toBeGreaterThan(synced + 200)
     const before = await readCounter(cluster, 'n1')
     await processes().kill(['n1', 'n2'])
     const losses = await logDuration('power failure of two nodes', () =>
@@ -57,7 +57,6 @@ describe('data folders on per-node file systems', () => {
     expect(losses[0]!.bytesBack).toBeGreaterThan(10)
     await processes().start(['n1', 'n2'])
     const after = await readCounter(cluster, 'n1')
-    expect(before).toBeGreaterThan(synced + 10)
     expect(after).toBeLessThan(before)
     expect(await cluster.exec('n1', ['cat', '/data/kept'])).toBe('kept\n')
     expect((await disks().list('n1', '**/*')).map(({ path }) => path)).toEqual(['bytes', 'kept'])

@@ -145,16 +145,17 @@ describe('shaped links', () => {
     // The ping times out after 0.3 s, before the delayed reply arrives.
     expect(await canPing(cluster, 'n1', 'n2', 'ipv6')).toBe(false)
     await logDuration('a change of it', () => traffic().shape([shaped[0]!], { ...shaping, ms: 50 }))
-    expect(minRoundTripMs(await echo(shaped[0]!, 20))).toBeLessThan(300)
+    const measure = async () => minRoundTripMs(await echo(shaped[0]!, 20))
+    await expect.poll(measure).toBeLessThan(300)
     await logDuration('its end', () => traffic().clear('delay'))
-    expect(minRoundTripMs(await echo(shaped[0]!, 20))).toBeLessThan(50)
+    await expect.poll(measure).toBeLessThan(10)
   })
 
   it('let packets overtake each other under reordering', async () => {
     await traffic().shape([shaped[0]!], { kind: 'reorder', percent: 25, gapMs: 30 })
     const { replies } = await echo(shaped[0]!)
     expect(replies.filter(({ ms }) => ms > 27).length).toBeGreaterThan(5)
-    expect(minRoundTripMs({ replies } as Echo)).toBeLessThan(27)
+    // A busy host can make replies late, but only the fault can change their order.
     const order = replies.map(({ sequence }) => sequence)
     expect(order).not.toEqual(order.toSorted((a, b) => a - b))
     await traffic().clear('reorder')

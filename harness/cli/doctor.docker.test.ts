@@ -1,0 +1,16 @@
+/** What `schism doctor` prints when a container engine is available. */
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { expect, test } from 'vitest'
+import { jsonOutputSchemas } from '../../results/archive/documents.ts'
+import { testableAbilities } from '../backends/docker/abilities.ts'
+
+const bin = join(import.meta.dirname, '..', '..', 'bin', 'schism.mjs')
+
+test('doctor connects to a container, and sees the effect of each kind of fault', async () => {
+  const { stdout } = await execa('node', [bin, 'doctor', '--json'], { reject: false })
+  const document = JSON.parse(stdout)
+  expect(jsonOutputSchemas.doctor!.parse(document)).toEqual(document)
+  for (const name of ['clients', ...testableAbilities])
+    expect(document.support).toContainEqual(expect.objectContaining({ name, state: 'ok' }))
+})
