@@ -1,6 +1,6 @@
 /**
- * Builds the images of the systems that CI tests, in their default versions, one after the other. `.ci/run` starts it beside the
- * unit tests, because the tests of containers would otherwise spend most of their time waiting for these builds.
+ * Builds the images of the systems that CI tests, in their default versions, one after the other. `.ci/run` starts it beside
+ * `npm test`, because the tests of containers would otherwise spend most of their time waiting for these builds.
  *
  *   node scripts/build-images.mjs
  */
@@ -12,7 +12,8 @@ import { loadCatalog } from '../dist/harness/base/catalog.js'
 const { SYSTEMS_IN_CI } = await tsImport('../systems/testing/selection.ts', import.meta.url)
 const { systems } = await loadCatalog()
 const engine = openEngine()
-for (const systemName of SYSTEMS_IN_CI) {
+// The test of clock faults uses ZooKeeper as its Java program.
+for (const systemName of [...SYSTEMS_IN_CI, 'zookeeper']) {
   const system = systems.get(systemName)
   const members = [...system.members(system.sizes.default), ...(system.helpers ?? [])]
   const request = {

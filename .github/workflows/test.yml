@@ -1,5 +1,5 @@
 # NOT YET RUN: this workflow has been checked with actionlint, but never on GitHub. docs/guides/platforms.md says what was run where.
-# `.ci/run` is the whole check, with containers, a browser and the deterministic machine.
+# `.ci/run` is the whole check, with containers and a browser.
 name: test
 on:
   push:
@@ -17,9 +17,6 @@ jobs:
         node: [20, 22, 24]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
-    env:
-      # These machines lack QEMU, and some lack an engine and Redis. The log names the tests that are left out.
-      SCHISM_MAY_SKIP: 'true'
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -32,7 +29,7 @@ jobs:
         run: node bin/schism.mjs hunt raft --bug RA3 --faults partition --expect violation:stale-read
       - name: Test a program
         run: node bin/schism.mjs test --program examples/program/node.mjs --workload broadcast --faults partition
-      - run: node node_modules/vitest/vitest.mjs run --project unit
+      - run: npm test -- --no-build
       # Only the Linux machines have an engine for Linux containers.
       - name: Lose writes in containers
         if: runner.os == 'Linux'
