@@ -125,7 +125,7 @@ describe('a matrix with one case of each outcome', () => {
   })
 
   test('writes reports for CI services, and on GitHub the step summary and annotations', () => {
-    for (const name of ['junit.xml', 'results.tap', 'summary.md'])
+    for (const name of ['junit.xml', 'summary.md'])
       expect(readFileSync(join(folder, 'all', name), 'utf8')).toContain('raft register')
     const page = readFileSync(stepSummary, 'utf8')
     expect(page).toMatch(
@@ -174,9 +174,9 @@ test('shards are merged, and a missing one is an error', async () => {
   expect(record.cases.map(({ name }) => name).toSorted()).toEqual(names.toSorted())
   for (const { run } of record.cases)
     expect(existsSync(join(folder, 'whole', run!, 'verdict.json'))).toBe(true)
-  const half = await start(['merge', 'parts/2', '--output', 'half', '--tap'])
+  const half = await start(['merge', 'parts/2', '--output', 'half'])
   expect(half.exitCode).toBe(253)
-  expect(half.stdout).toMatch(/^not ok 1 - shards\.json: shard 1 of 2 is missing/m)
+  expect(half.stdout).toContain('shard 1 of 2 is missing')
 })
 
 test('Ctrl-C keeps the results so far, writes the reports and returns 130', async () => {

@@ -13,18 +13,16 @@ export const reportOptions = {
     default: `${DEFAULT_STORE}/${storeFolders.ci}`,
     group: 'output',
   },
-  tap: { type: 'flag', summary: 'print the results as TAP', group: 'output' },
 } as const satisfies CommandOptions
 
-/** Chooses the output format from `--json`, `--events` and `--tap`. @throws UsageError if more than one is given */
-export const parseOutputFormat = (
-  flags: Partial<Record<Exclude<OutputFormat, 'text'>, boolean | undefined>>,
-): OutputFormat => {
-  const [format = 'text', other] = (['json', 'events', 'tap'] as const).filter(
-    (name) => flags[name],
-  )
-  if (other !== undefined) throw new UsageError(`--${format}: cannot be combined with --${other}`)
-  return format
+/** Chooses the output format from `--json` and `--events`. @throws UsageError if both are given */
+export const parseOutputFormat = ({
+  json,
+  events,
+}: Partial<Record<Exclude<OutputFormat, 'text'>, boolean | undefined>>): OutputFormat => {
+  if (json && events) throw new UsageError('--json: cannot be combined with --events')
+  if (json) return 'json'
+  return events ? 'events' : 'text'
 }
 
 export const mergeCommand = defineCommand({

@@ -2,18 +2,11 @@
 
 import { RunIndex } from '../../results/archive/index.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
-import { messageOf, UsageError } from '../base/errors.ts'
+import { messageOf } from '../base/errors.ts'
 import { isLoopback } from '../commands/serve/guard.ts'
 import { serve } from '../commands/serve/server.ts'
-import { type Arguments, defineCommand, warn } from './command.ts'
-import {
-  checkOptions,
-  parseCheckLimits,
-  queueOption,
-  resolveQueueAddress,
-  resolveStore,
-  storeOption,
-} from './shared-options.ts'
+import { type Arguments, defineCommand } from './command.ts'
+import { checkOptions, parseCheckLimits, resolveStore, storeOption } from './shared-options.ts'
 
 const options = {
   port: {
@@ -31,10 +24,6 @@ const options = {
   'allow-changes': {
     type: 'flag',
     summary: 'allow the page to check runs again; otherwise it is read-only',
-  },
-  queue: {
-    ...queueOption.queue,
-    summary: 'Redis of a queue, whose dashboard is served too; without an address: $SCHISM_QUEUE',
   },
   ...checkOptions,
   ...storeOption,
@@ -57,10 +46,7 @@ async function serveRuns(
   const store = resolveStore(args)
   const { host, port } = args
   const changes = args['allow-changes'] ? 'allowed' : 'refused'
-  const queue = resolveQueueAddress(args)
-  const board = queue !== undefined && (await (await loadDashboard()).openDashboard(queue, warn))
   const served = await serve({
-    ...(board && { dashboard: board.answer }),
     store,
     host,
     port,
@@ -84,14 +70,5 @@ async function serveRuns(
   }
   await new Promise<void>((end) => signal.addEventListener('abort', () => end(), { once: true }))
   await served.close()
-  if (board) board.close()
   return [VALID]
 }
-
-/** Loads the queue dashboard. The user must install Bull Board separately, because it is large and rarely used. */
-const loadDashboard = () =>
-  import('../commands/serve/dashboard.ts').catch((error: NodeJS.ErrnoException) => {
-    if (!error.code?.endsWith('MODULE_NOT_FOUND')) throw error
-    const install = 'npm install @bull-board/api@9 @bull-board/express@9 bullmq@6'
-    throw new UsageError(`--queue: the dashboard is not installed; run: ${install}`)
-  })

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest'
 import { formatAnnotations } from './annotations.ts'
 import { junit } from './junit.ts'
 import { formatMarkdownSummary } from './summary.ts'
-import { formatTap } from './tap.ts'
 import { makeCase, makeRecord, sampleOutcomes } from './testing/sample.ts'
 
 test('every report names the faults that belong to the proof of a violation', () => {
@@ -12,7 +11,6 @@ test('every report names the faults that belong to the proof of a violation', ()
     junit(record),
     formatMarkdownSummary(record),
     formatAnnotations(record).join('\n'),
-    formatTap(record),
   ])
     expect(text.replaceAll('%3A', ':')).toContain(proofFaults)
 })

@@ -1,5 +1,5 @@
 /**
- * `ci.json`, the output of `schism ci`, with one record per case. All other reports (JUnit, TAP, Markdown, annotations) are
+ * `ci.json`, the output of `schism ci`, with one record per case. All other reports (JUnit, Markdown, annotations) are
  * generated from it, including the merged reports of several shards.
  */
 import { z } from 'zod'
@@ -16,7 +16,6 @@ export const ciFiles = {
   record: 'ci.json',
   events: 'events.ndjson',
   junit: 'junit.xml',
-  tap: 'results.tap',
   summary: 'summary.md',
   /** The subfolder in which the runs are stored. */
   runs: 'runs',

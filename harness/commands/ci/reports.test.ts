@@ -31,8 +31,7 @@ test('an unwritable report is an error for a valid matrix, but a violation outra
     expect.stringMatching(/^schism: .*junit\.xml cannot be written: /),
     expect.stringMatching(/^schism: .*where\.md cannot be written: no such file or folder$/),
   ])
-  for (const name of ['ci.json', 'results.tap', 'summary.md'])
-    expect(existsSync(join(folder, name))).toBe(true)
+  for (const name of ['ci.json', 'summary.md']) expect(existsSync(join(folder, name))).toBe(true)
   expect(
     exitCodeOf(
       publishReports(

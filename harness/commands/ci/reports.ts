@@ -8,13 +8,12 @@ import { formatConsoleReport } from '../../../results/ci/console.ts'
 import { junit } from '../../../results/ci/junit.ts'
 import { type CiRecord, ciFiles, listConclusions } from '../../../results/ci/record.ts'
 import { formatMarkdownSummary, MAX_SUMMARY_BYTES } from '../../../results/ci/summary.ts'
-import { formatTap } from '../../../results/ci/tap.ts'
 import { type Conclusion, conclude, type Reason } from '../../../results/outcome.ts'
 import { withFileError, writeAtomically } from '../../../results/store.ts'
 import { classifyError } from '../../base/classify-error.ts'
 
-/** Format of the final output: text, the JSON record, or TAP. With `events`, everything was printed before. */
-export type OutputFormat = 'text' | 'json' | 'tap' | 'events'
+/** Format of the final output: text, or the JSON record. With `events`, everything was printed before. */
+export type OutputFormat = 'text' | 'json' | 'events'
 
 /** @throws StoreError if the folder cannot be created */
 export const makeFolder = (folder: string): void => {
@@ -36,7 +35,6 @@ export const publishReports = (
   const failures = [
     write(ciFiles.record, () => `${JSON.stringify(record, null, 2)}\n`),
     write(ciFiles.junit, () => junit(record)),
-    write(ciFiles.tap, () => formatTap(record)),
     write(ciFiles.summary, () => formatMarkdownSummary(record)),
     () => stepSummary(record, env.GITHUB_STEP_SUMMARY),
   ].flatMap((publish): readonly Reason[] => {
@@ -50,7 +48,6 @@ export const publishReports = (
   // GitHub also reads annotations from standard error; standard output is reserved for results.
   if (env.GITHUB_ACTIONS === 'true') for (const one of formatAnnotations(record)) console.error(one)
   if (how === 'json') console.log(JSON.stringify(record, null, 2))
-  if (how === 'tap') process.stdout.write(formatTap(record))
   if (how === 'text') console.log(`${formatConsoleReport(record)}\nreports in ${folder}`)
   for (const { message } of failures) console.error(`schism: ${message}`)
   return [...listConclusions(record), conclude(failures)]

@@ -30,7 +30,7 @@ beforeAll(async () => {
   browser = await launchChromium()
   campaign = startSchism(['campaign', 'raft', ...options, '--queue', queue.address], { cwd })
   await campaign.awaitText(/waiting for a worker/)
-  server = startSchism(['serve', '--port', '0', '--queue', queue.address], { cwd })
+  server = startSchism(['serve', '--port', '0'], { cwd })
 })
 
 afterAll(async () => {
@@ -40,11 +40,10 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true })
 })
 
-test('shows workers, findings and coverage live, and links the dashboard of the queue', async () => {
+test('shows workers, findings and coverage live', async () => {
   await queue.startWorker('<b>one</b>', { cwd }, '--backend', 'sim', '--jobs', '1')
   await server.awaitText(/token=\S+\n/)
   const url = new URL(/http\S+/.exec(server.printed())![0])
-  expect((await fetch(`${url.origin}/queue/api/queues`)).status).toBe(401)
   const page = await browser.newPage()
   page.setDefaultTimeout(90_000)
   const complaints = collectBrowserErrors(page, (address) => new URL(address).origin === url.origin)
@@ -60,6 +59,4 @@ test('shows workers, findings and coverage live, and links the dashboard of the 
     url.origin + (await page.getAttribute('.finding a', 'href')),
   )
   expect([report.status(), complaints]).toEqual([200, []])
-  await page.click('a:text("dashboard")')
-  await page.waitForSelector('text=schism campaign raft: simulations')
 })

@@ -20,7 +20,6 @@ export interface CampaignsResponse {
   readonly campaigns: readonly CampaignOverview[]
   /** Errors for records that could not be read. */
   readonly problems: readonly string[]
-  readonly hasDashboard: boolean
 }
 
 const showCampaign = (record: CampaignRecord): CampaignOverview => {
@@ -39,7 +38,7 @@ const showCampaign = (record: CampaignRecord): CampaignOverview => {
   }
 }
 
-export const listCampaignOverviews = (store: string): Omit<CampaignsResponse, 'hasDashboard'> => {
+export const listCampaignOverviews = (store: string): CampaignsResponse => {
   const campaigns: CampaignOverview[] = []
   const problems = listCampaignFolders(store).flatMap((folder) =>
     catchMessages(() => {

@@ -65,7 +65,7 @@ const listening = (server: Server, { host, port }: ServeOptions): Promise<number
     server.listen(port, host, () => resolve((server.address() as AddressInfo).port))
   })
 
-interface Handling extends Pick<ServeOptions, 'failed' | 'dashboard'> {
+interface Handling extends Pick<ServeOptions, 'failed'> {
   readonly site: Site
   readonly gate: ServerIdentity
 }
@@ -73,7 +73,7 @@ interface Handling extends Pick<ServeOptions, 'failed' | 'dashboard'> {
 const handle = async (
   request: IncomingMessage,
   response: ServerResponse,
-  { site, gate, failed, dashboard }: Handling,
+  { site, gate, failed }: Handling,
 ): Promise<void> => {
   const { method = '', url = '', headers } = request
   // No request needs a body.
@@ -87,9 +87,7 @@ const handle = async (
       response.setHeader('Set-Cookie', admission.cookie)
       response.setHeader('Location', admission.location)
       respond(response, method, errorResponse(303, 'token accepted'))
-    } else if (dashboard && method !== 'POST' && /^\/queue(\/|$)/.test(admission.path))
-      dashboard(request, response)
-    else {
+    } else {
       const { path, query } = admission
       respond(response, method, await site.answer({ method, path, query }))
     }

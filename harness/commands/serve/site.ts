@@ -3,7 +3,6 @@
  * time, so the server stays responsive.
  */
 import { existsSync } from 'node:fs'
-import type { RequestListener } from 'node:http'
 import { join } from 'node:path'
 import type { RunDifference } from '../../../results/archive/difference.ts'
 import type { RunIndex } from '../../../results/archive/index.ts'
@@ -22,7 +21,7 @@ import { workerPool } from '../../base/worker-pool.ts'
 import type { CheckLimits } from '../../judge/limits.ts'
 import { JudgePool } from '../../judge/pool.ts'
 import { errorResponse, type HttpResponse, jsonResponse } from './answer.ts'
-import { type CampaignsResponse, listCampaignOverviews } from './campaigns.ts'
+import { listCampaignOverviews } from './campaigns.ts'
 import { resolveFileInRun, resolveRunInStore } from './confine.ts'
 import { HistoryFollowers } from './follow.ts'
 import { selectTablePage } from './query.ts'
@@ -34,8 +33,6 @@ export interface SiteOptions {
   /** Whether runs may be checked again, which writes their verdicts and reports. */
   readonly changes: 'allowed' | 'refused'
   readonly budget: CheckLimits
-  /** Answers the requests below `/queue`; absent without `--queue`. */
-  readonly dashboard?: RequestListener | undefined
 }
 
 export interface Request {
@@ -73,7 +70,7 @@ export class Site {
     if (method === 'POST') return this.checkAgain(path, id)
     if (path === '/') return indexPage()
     if (path === '/api/runs') return jsonResponse(selectTablePage(this.knownRows(), query))
-    if (path === '/api/campaigns') return jsonResponse(this.campaigns())
+    if (path === '/api/campaigns') return jsonResponse(listCampaignOverviews(this.options.store))
     if (path === '/api/diff') return this.compare(query)
     if (first === 'api' && second === 'history') return this.configurationHistory(id)
     if (first === 'api' && second === 'runs') return this.runDetails(id, rest.join('/'))
@@ -84,13 +81,6 @@ export class Site {
     this.followers.close()
     this.pool.close()
     await this.background.destroy()
-  }
-
-  private campaigns(): CampaignsResponse {
-    return {
-      ...listCampaignOverviews(this.options.store),
-      hasDashboard: this.options.dashboard !== undefined,
-    }
   }
 
   private knownRows(): readonly RunRow[] {

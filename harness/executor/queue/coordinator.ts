@@ -81,7 +81,7 @@ const TICKS_PER_CHECK = 8
 const TICKS_PER_SWEEP = 240
 /** After this time without a worker, the user is told how to start one; ms. */
 const NO_WORKER_HINT_MS = 3000
-/** How many finished jobs to keep in Redis for the dashboard. */
+/** How many finished jobs stay in Redis, where the coordinator looks up a job whose result is missing. */
 const KEPT_JOBS = 100
 /** Time for workers to interrupt their runs and send the results, ms. */
 const STOP_MS = 100_000

@@ -10,7 +10,7 @@ import type { Signer } from './signer.ts'
 export const describeJob = ({ spec }: Job): string =>
   `${spec.system}, seed ${spec.seed}: ${describeRun(spec)}`
 
-/** The data of a job in BullMQ. The job stays an object, so that the dashboard can show it. */
+/** The data of a job in BullMQ. */
 const signedJob = z.object({ job: z.looseObject({}), signature: z.string() })
 
 export const signJob = (signer: Signer, queue: string, id: string, job: Job) => ({

@@ -7,7 +7,7 @@ import { formatNumber, WhenLoaded } from './elements.tsx'
 
 export const CampaignsView = () => (
   <WhenLoaded response={useRequest<CampaignsResponse>('/api/campaigns', 1000)}>
-    {({ campaigns, problems, hasDashboard }) => (
+    {({ campaigns, problems }) => (
       <>
         {campaigns.length === 0 ? (
           <p>
@@ -16,21 +16,16 @@ export const CampaignsView = () => (
         ) : null}
         {problems.length === 0 ? null : <LineList class="missing" texts={problems} />}
         {campaigns.map((campaign) => (
-          <Campaign key={campaign.name} campaign={campaign} hasDashboard={hasDashboard} />
+          <Campaign key={campaign.name} campaign={campaign} />
         ))}
       </>
     )}
   </WhenLoaded>
 )
 
-interface CampaignProps {
-  readonly campaign: CampaignOverview
-  readonly hasDashboard: boolean
-}
-
 const showTime = (iso: string): string => `${iso.slice(0, 19).replace('T', ' ')} UTC`
 
-const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
+const Campaign = ({ campaign }: { readonly campaign: CampaignOverview }) => {
   const { name, isRunning, outcomes, findings, workers, trying, queue } = campaign
   const configuration = Object.entries(campaign.configuration).map((pair) => pair.join(' '))
   return (
@@ -63,27 +58,16 @@ const Campaign = ({ campaign, hasDashboard }: CampaignProps) => {
           {queue === undefined ? (
             <p>This machine plays all runs. Add workers with --queue.</p>
           ) : (
-            <>
-              <Table
-                id={`workers-${name}`}
-                heads={['worker', 'schism', 'runs since its start', 'now']}
-                rows={workers.map((one) => [
-                  one.name,
-                  one.schism,
-                  formatNumber(one.runs),
-                  one.trouble ? `takes no runs: ${one.trouble}` : one.running.join('; ') || 'idle',
-                ])}
-              />
-              <p>
-                {hasDashboard ? (
-                  <a href="/queue/">The queue in BullMQ's dashboard</a>
-                ) : (
-                  <>
-                    To see BullMQ's dashboard: <code>npx schism serve --queue {queue}</code>
-                  </>
-                )}
-              </p>
-            </>
+            <Table
+              id={`workers-${name}`}
+              heads={['worker', 'schism', 'runs since its start', 'now']}
+              rows={workers.map((one) => [
+                one.name,
+                one.schism,
+                formatNumber(one.runs),
+                one.trouble ? `takes no runs: ${one.trouble}` : one.running.join('; ') || 'idle',
+              ])}
+            />
           )}
           <h2>Trying now</h2>
           <LineList class="trying" texts={trying} />
