@@ -16,7 +16,7 @@ const npm = (...args: readonly string[]): string =>
   })
 
 const findPackage = (file: string): string =>
-  /^(schism\/dist\/(node_modules|packed)|@[^/]+\/[^/]+|[^/]+)/.exec(file)![0]
+  /^(schism\/dist\/packed|@[^/]+\/[^/]+|[^/]+)/.exec(file)![0]
 
 try {
   writeFileSync(join(folder, 'package.json'), '{}')

@@ -22,6 +22,8 @@ const parts = [
   'scripts',
   // With the existing build output, the compiler only has to compile the new files.
   'dist',
+  'packages',
+  'LICENSE',
   'package.json',
   'downloads.lock.json',
   'npm-locks',

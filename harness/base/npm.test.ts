@@ -60,6 +60,7 @@ beforeAll(async () => {
   await new Promise<void>((resolve) => registry.listen(0, '127.0.0.1', resolve))
   vi.stubEnv('npm_config_registry', `http://127.0.0.1:${(registry.address() as AddressInfo).port}`)
   vi.stubEnv('npm_config_cache', join(home, 'npm'))
+  vi.stubEnv('npm_config_fetch_retries', '0')
   vi.stubEnv('XDG_CACHE_HOME', home)
 })
 afterAll(() => {

@@ -48,7 +48,7 @@ describe('the guide to testing your own system', () => {
     const own = join(folder, 'node_modules', 'schism')
     const names = readdirSync(own, { recursive: true, encoding: 'utf8' })
     expect(names).toContain(join('dist', 'packed', 'harness', 'main.js'))
-    expect(names).toContain(join('dist', 'node_modules', 'ioredis', 'LICENSE'))
+    expect(names).not.toContain(join('dist', 'node_modules'))
     const maps = names.filter((name) => name.endsWith('.map') && !name.startsWith('node_modules'))
     expect(maps).toEqual([])
   })

@@ -131,6 +131,7 @@ const judge = async (history: Recording, options: CheckOptions): Promise<JudgedH
 const MAX_ANOMALIES = 3
 const MAX_LINES = 40
 
+/** @internal */
 export const toCheckResult = ({ verdict }: JudgedHistory): CheckResult => {
   const { anomalies, reasons, notes, valid, checkers } = verdict
   const outcome = valid === false ? 'violation' : verdict.outcome === 'valid' ? 'valid' : 'unknown'
@@ -151,7 +152,7 @@ const describeAnomaly = (anomaly: JudgedHistory['verdict']['anomalies'][number])
   return [`${type}: ${summary}`, ...reasoning.slice(0, MAX_LINES).map((line) => `  ${line}`)]
 }
 
-/** Saves the HTML report and adds its path to the result. If saving fails, the result is still returned. */
+/** Saves the HTML report and adds its path to the result. If saving fails, the result is still returned. @internal */
 export const withReport = async (
   result: CheckResult,
   judged: JudgedHistory,

@@ -58,12 +58,17 @@ const OPTION_NAMES: readonly (keyof CheckOptions)[] = [
   'store',
 ]
 
+/** Its type would make the small package `schism-check` depend on zod, so no public type may name it. @internal */
 export interface JudgedHistory {
   readonly history: History
   readonly verdict: VerdictRecord
 }
 
-/** Returns a function that checks a recording. @throws UsageError for invalid options, or later for a bad history or model */
+/**
+ * Returns a function that checks a recording.
+ * @throws UsageError for invalid options, or later for a bad history or model
+ * @internal
+ */
 export const prepareCheck = async (
   options: CheckOptions,
 ): Promise<(recording: Recording) => JudgedHistory> => {
@@ -93,7 +98,7 @@ export const chooseCheckersByOptions = (
   })
 }
 
-/** Makes the verdict unknown if a method never succeeded. Every model allows indeterminate calls, so they prove nothing. */
+/** Makes the verdict unknown if a method never succeeded. Every model allows indeterminate calls, so they prove nothing. @internal */
 export const requireSuccesses = ({ history, verdict }: JudgedHistory): JudgedHistory => {
   const counted = createStatsChecker()(history, startLimits(DEFAULT_CHECK_LIMITS))
   if (verdict.valid === false || counted.valid !== 'unknown' || history.length === 0)

@@ -1,6 +1,6 @@
 /**
- * Builds `dist/packed/`, the copy of the compiled code that actually runs. Node takes about a millisecond to load a module,
- * and a command needs hundreds, so modules that are always loaded together are joined into one file.
+ * The part of `bundle.mjs` for `dist/packed/`, the copy of the code that runs. Node takes about a millisecond to load a
+ * module, and a command needs hundreds, so modules that are always loaded together are joined into one file.
  *
  * Every module keeps its path and has a single instance: the file of a joined module only re-exports it. A user's plug-in
  * therefore shares all classes and state with schism. See `harness/base/packed.ts` for how code finds files.
@@ -8,13 +8,11 @@
  * Of the npm packages, only zod is bundled. Every run loads zod in two threads, and its 95 files take four times as long to
  * load as one bundle.
  */
-import { copyFileSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { rolldown } from 'rolldown'
+import { root } from './setup.mjs'
 
-const dist = fileURLToPath(new URL('../dist', import.meta.url))
-const packed = join(dist, 'packed')
+const dist = join(root, 'dist')
 
 /**
  * The phases in which commands load code. Each pattern matches the modules that a phase loads, together with their imports.
@@ -37,11 +35,15 @@ const loadPhases = {
 
 const toModuleName = (file) => relative(dist, file).replaceAll(sep, '/').replace(/\.js$/, '')
 
+/** The compiler leaves the output of a deleted source behind. */
+const hasSource = (file) => existsSync(join(root, `${toModuleName(file)}.ts`))
+
 const files = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
   .flatMap((folder) =>
     readdirSync(join(dist, folder), { recursive: true }).map((file) => join(dist, folder, file)),
   )
   .filter((file) => file.endsWith('.js') && !/\/(page|testing)\//.test(toModuleName(file)))
+  .filter(hasSource)
   .toSorted()
 
 /** Whether a module is loaded directly: as the entry point of a process or thread, by a dynamic import, or as a plug-in. */
@@ -107,35 +109,31 @@ const schism = {
       if (group.length > 1 || usesImportMeta.has(group[0]))
         for (const file of group) joinedNames.set(file, toModuleName(group[0]).replaceAll('/', '-'))
   },
+  generateBundle(_, bundle) {
+    for (const { fileName, moduleIds } of Object.values(bundle))
+      if (!fileName.startsWith('joined/') && moduleIds.some((file) => usesImportMeta.has(file)))
+        throw new Error(`${fileName} uses import.meta outside joined/, where its paths are wrong`)
+  },
 }
 
 const isZod = (file) => toModuleName(file).includes('/node_modules/zod/')
 
-const build = await rolldown({
+export const joinedModules = {
   input: Object.fromEntries(files.map((file) => [toModuleName(file), file])),
   platform: 'node',
   external: (name, from, isResolved) =>
     from !== undefined && !isResolved && !name.startsWith('.') && name !== 'zod',
   preserveEntrySignatures: 'allow-extension',
   plugins: [schism],
-  checks: { ineffectiveDynamicImport: false, pluginTimings: false },
-})
-rmSync(join(packed, 'joined'), { recursive: true, force: true })
-const { output } = await build.write({
-  dir: packed,
-  format: 'esm',
-  chunkFileNames: 'joined/[name].js',
-  comments: false,
-  minifyInternalExports: false,
-  codeSplitting: {
-    includeDependenciesRecursively: false,
-    groups: [{ debugName: 'steps', name: (file) => (isZod(file) ? 'zod' : joinedNames.get(file)) }],
+  output: {
+    dir: 'dist/packed',
+    chunkFileNames: 'joined/[name].js',
+    minifyInternalExports: false,
+    codeSplitting: {
+      includeDependenciesRecursively: false,
+      groups: [
+        { debugName: 'steps', name: (file) => (isZod(file) ? 'zod' : joinedNames.get(file)) },
+      ],
+    },
   },
-})
-copyFileSync(
-  new URL('../node_modules/zod/LICENSE', import.meta.url),
-  join(packed, 'joined/zod.LICENSE'),
-)
-for (const { fileName, moduleIds } of output)
-  if (!fileName.startsWith('joined/') && moduleIds.some((file) => usesImportMeta.has(file)))
-    throw new Error(`${fileName} uses import.meta outside joined/, where its paths are wrong`)
+}
