@@ -16,9 +16,23 @@ import { LOCKSTEP_SYSTEMS } from '../support.ts'
 const folder = mkdtempSync(join(tmpdir(), 'schism-agreement-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-const planFile = join(folder, 'plan.json')
-const kill = { at: 3, for: 1, fault: 'kill', plan: { targets: 'all' } }
-writeFileSync(planFile, JSON.stringify({ episodes: [kill] }))
+interface Scenario {
+  /** The nodes that are killed for a second. */
+  readonly targets: string
+  readonly options: string
+}
+
+/** All runs must be valid, so they stay clear of the bugs in docs/discoveries/. */
+const scenarios: Readonly<Record<string, Partial<Scenario>>> = {
+  // A job fails if its worker outlives the database, or meets a delayed or retried job in a deadlock. Removals race with claims.
+  'bullmq-postgres': {
+    targets: 'worker',
+    options: '-o cancels=0 -o promotions=0 -o delayed=0 -o throwing=0',
+  },
+  etcd: { options: '--nodes 3' },
+  // A cancelled job may run.
+  'pg-boss': { options: '-o cancels=0' },
+}
 
 interface Event {
   readonly time: number
@@ -26,14 +40,27 @@ interface Event {
   readonly process: number | 'nemesis'
 }
 
-const startTest = async (system: string, cluster: string, seed: number) => {
+const startTest = async (system: string, backend: string, seed: number) => {
   const store = mkdtempSync(join(folder, 'store-'))
-  const size = system === 'etcd' ? ['--nodes', '3'] : []
+  const { targets = 'all', options } = scenarios[system] ?? {}
+  const plan = join(folder, `${system}.json`)
+  writeFileSync(
+    plan,
+    JSON.stringify({ episodes: [{ at: 3, for: 1, fault: 'kill', plan: { targets } }] }),
+  )
   // A library in workers has only one workload.
   const { clients } = (await loadPlugIn('systems', system))!
   const workload = clients.set === undefined ? [] : ['-w', 'set']
-  const words = `test ${system} --rate 20 --time-limit 8 --seed ${seed} --backend ${cluster}`
-  const argv = [...words.split(' '), ...size, ...workload, '--plan', planFile, '--store', store]
+  const words = `test ${system} --rate 20 --time-limit 8 --seed ${seed} --backend ${backend}`
+  const argv = [
+    ...words.split(' '),
+    ...(options?.split(' ') ?? []),
+    ...workload,
+    '--plan',
+    plan,
+    '--store',
+    store,
+  ]
   const { all, exitCode } = await execa('node', [pathInPackage('bin/schism.mjs'), ...argv], {
     all: true,
     reject: false,
