@@ -6,6 +6,7 @@ import { ensureSupervisor } from '../build.ts'
 import type { Lockstep } from '../environment.ts'
 import { Supervisor } from '../supervisor.ts'
 import { GuestClients } from './clients.ts'
+import { encodeLine } from './rpc-encoding.ts'
 
 test("what a client prints goes to the clients' log, and does not disturb the calls", async () => {
   const clock = new Scheduler(seconds(10))
@@ -13,10 +14,10 @@ test("what a client prints goes to the clients' log, and does not disturb the ca
   const supervisor = await Supervisor.start(clock, { executable, seed: 1 })
   onTestFinished(async () => void (await supervisor.close()))
   // The reply is longer than one output event of the supervisor.
+  const reply = encodeLine({ reply: 1, value: ['n'.repeat(100_000)] })
   const program = `
-    import { serialize } from 'node:v8'
     process.stdout.write('connecting, ')
-    console.log(serialize({ reply: 1, value: ['n'.repeat(100_000)] }).toString('base64'))
+    process.stdout.write(${JSON.stringify(reply)})
     console.log('connected')`
   const lockstep = { supervisor, clock } as Lockstep
   const methods = { exec: async () => '', argv: async () => [] }

@@ -1,7 +1,6 @@
 /** Starts the process that runs a system's clients (`guest.ts`), and stands in for them outside. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
-import { serialize } from 'node:v8'
 import { defined } from '../../../../results/defined.ts'
 import { BrokenClient } from '../../../base/errors.ts'
 import type { Clients, OpenClient, Session, SetupRequest } from '../../../plugin/client.ts'
@@ -11,11 +10,10 @@ import { FIXED_VARIABLES, listHostFolders } from '../program-sandbox.ts'
 import type { ClientNews, GuestMethods, HostMethods, Layout } from './guest.ts'
 import { NodeLog } from './log.ts'
 import { Rpc } from './rpc.ts'
+import { MESSAGE_PREFIX } from './rpc-encoding.ts'
 
 const PROGRAM = '/schism/clients.mjs'
 const QUOTED_LINES = 12
-/** Each line of `Rpc` is a serialized object, so it starts with these characters. */
-const CALL_PREFIX = serialize({}).toString('base64', 0, 3)
 const NODE_FLAGS = [
   // Without helper threads, Node makes fewer system calls, each of which costs a stop.
   '--single-threaded',
@@ -87,7 +85,7 @@ export class GuestClients {
   /** A driver's logger may print to the standard output, which also carries the calls. The supervisor reports each write by itself. */
   private receive(fd: 1 | 2, bytes: Buffer): void {
     const text = bytes.toString('latin1')
-    if (fd === 1 && (this.isInCall || text.startsWith(CALL_PREFIX))) {
+    if (fd === 1 && (this.isInCall || text.startsWith(MESSAGE_PREFIX))) {
       this.isInCall = !text.endsWith('\n')
       this.rpc.receive(text)
     } else this.log.add(fd, bytes)

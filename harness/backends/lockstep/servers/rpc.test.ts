@@ -1,9 +1,12 @@
 /** What crosses the pipes between schism and the clients' process tree. */
 import { once } from 'node:events'
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BrokenClient, DefiniteError, MalformedAnswer, Refused } from '../../../base/errors.ts'
 import { outcomeOfError } from '../../../run/outcomes.ts'
 import { type Methods, Rpc } from './rpc.ts'
+
+const toAscii = (line: string): string => Buffer.from(line).toString('ascii')
 
 const connect = <M extends Methods>(methods: M): Rpc<M> => {
   const caller: Rpc<M> = new Rpc({}, (line) => other.receive(line))
@@ -25,8 +28,33 @@ test.each([
 })
 
 test('values that JSON lacks arrive unchanged', async () => {
-  const values = [Number.NaN, undefined, 1n]
+  const values = [Number.NaN, undefined, 1n, -0, Buffer.from('a'), new Date(0), { $v8: 'a' }]
   expect(await connect({ echo: (value: unknown) => value }).call('echo', values)).toEqual(values)
+})
+
+test('any data arrives unchanged through a pipe of ASCII', async () => {
+  const echo = (value: unknown) => value
+  const caller: Rpc<{ echo: typeof echo }> = new Rpc({}, (line) => other.receive(toAscii(line)))
+  const other = new Rpc({ echo }, (line) => caller.receive(toAscii(line)))
+  const data = fc.anything({ withBigInt: true, withMap: true, stringUnit: 'binary' })
+  await fc.assert(
+    fc.asyncProperty(data, async (value) => {
+      expect(await caller.call('echo', value)).toEqual(value)
+    }),
+  )
+})
+
+test.each([
+  ['an integer that is stored as a double', [19], [19, 0.5].slice(0, 1)],
+  ['a string with two bytes for each letter', 'a'.repeat(20), `${'a'.repeat(20)}€`.slice(0, 20)],
+  ['an array that had holes', [1, 2], Object.assign(new Array(2), [1, 2])],
+])('the bytes of a call do not depend on how V8 stores a value: %s', (_, usual, equal) => {
+  const encode = (argument: unknown): string[] => {
+    const lines: string[] = []
+    void new Rpc({}, (line) => lines.push(line)).call('echo', argument as never)
+    return lines
+  }
+  expect(encode(equal)).toEqual(encode(usual))
 })
 
 test('a client that returns a function is broken', async () => {

@@ -1,5 +1,4 @@
 /** Calls between schism and the process of a system's clients. Both sides make calls and answer them, over one pair of pipes. */
-import { deserialize, serialize } from 'node:v8'
 import {
   BrokenClient,
   DefiniteError,
@@ -9,6 +8,7 @@ import {
   Refused,
   UsageError,
 } from '../../../base/errors.ts'
+import { decodeLine, encodeLine } from './rpc-encoding.ts'
 
 /** The methods of one side. Each gets the caller's argument, and a signal that aborts with the caller's. */
 export type Methods = Readonly<Record<string, (argument: never, signal: AbortSignal) => unknown>>
@@ -95,7 +95,7 @@ export class Rpc<Other extends Methods> {
   receive(text: string): void {
     const lines = (this.unfinished + text).split('\n')
     this.unfinished = lines.pop()!
-    for (const line of lines) this.handle(deserialize(Buffer.from(line, 'base64')))
+    for (const line of lines) this.handle(decodeLine(line) as Message)
   }
 
   /** Rejects all open and all later calls. */
@@ -104,9 +104,8 @@ export class Rpc<Other extends Methods> {
     for (const settle of this.waiting.values()) settle(undefined, error)
   }
 
-  /** JSON would turn the malformed answers that schism must report, such as NaN, into well-formed ones. */
   private send(message: Message): void {
-    this.write(`${serialize(message).toString('base64')}\n`)
+    this.write(encodeLine(message))
   }
 
   /** A plain error would make a read look as if it had failed in the tested system. */
