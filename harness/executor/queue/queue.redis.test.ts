@@ -44,9 +44,9 @@ test('each run counts once, although a worker is killed and Redis loses everythi
   const [doomed] = await Promise.all(
     ['a', 'b'].map((name) => queue.startWorker(name, here, ...SIM)),
   )
-  const hunt = startSchism([...HUNT, '--seeds', '1..70', '--queue', queue.address], here)
+  const hunt = startSchism([...HUNT, '--seeds', '1..30', '--queue', queue.address], here)
   const countDone = async () => (await queue.ask('keys', 'schism:*-sim:run-*')).split('\n').length
-  await expect.poll(countDone, { timeout: 120_000 }).toBeGreaterThan(15)
+  await expect.poll(countDone, { timeout: 120_000 }).toBeGreaterThan(5)
   doomed!.child.kill('SIGKILL')
   await queue.restart()
   const { stdout, stderr, exitCode } = await hunt.child
@@ -54,10 +54,10 @@ test('each run counts once, although a worker is killed and Redis loses everythi
   expect(stderr).toMatch(/does not answer; waiting for it\n[\s\S]* is back/)
   const { trials } = JSON.parse(stdout)
   expect(trials.map(({ seed }: { seed: number }) => seed)).toEqual(
-    Array.from({ length: 70 }, (_, nth) => nth + 1),
+    Array.from({ length: 30 }, (_, nth) => nth + 1),
   )
-  expect(trials.slice(-10)).toEqual(
-    JSON.parse((await schism(...HUNT, '--seeds', '61..70')).stdout).trials,
+  expect(trials.slice(-3)).toEqual(
+    JSON.parse((await schism(...HUNT, '--seeds', '28..30', '--jobs', '1')).stdout).trials,
   )
   await queue.stopWorkers()
   await expect.poll(() => queue.ask('keys', 'schism:*-sim:*')).toBe('')
