@@ -10,7 +10,6 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { commandIn } from '../testing/command.ts'
 
@@ -22,12 +21,16 @@ const operation = (f: string, value: unknown, result = value): string =>
 const END =
   '{"process":"nemesis","type":"info","f":"observe","value":{"kind":"phase","phase":"end"}}\n'
 
-/** Runs `check --follow` on a file that starts with `first`, and appends `second` after a delay. */
-const followPieces = async (first: string, second: string, ...options: string[]) => {
+/** Runs `check --follow` on a file that starts with `first`, and appends `second` once the command has reported on `first`. */
+const followPieces = async (first: string, second: string) => {
   const file = join(cwd, 'history')
   writeFileSync(file, first)
-  const ended = schism('check', '--follow', file, ...options)
-  await delay(1000)
+  let progress = ''
+  const onStderr = (text: string): void => {
+    progress += text
+  }
+  const ended = commandIn({ cwd, onStderr })('check', '--follow', file)
+  await expect.poll(() => progress).not.toBe('')
   appendFileSync(file, second)
   return ended
 }
@@ -43,9 +46,8 @@ test('at the end marker, the full check finds anomalies that a prefix cannot pro
   const { exitCode, stdout } = await followPieces(
     operation('add', 1) + operation('read', null, []),
     END,
-    '--json',
   )
-  expect(JSON.parse(stdout).results).toMatchObject([{ events: 5, anomalies: [{ type: 'lost' }] }])
+  expect(stdout).toMatch(/^VIOLATION .*lost/)
   expect(exitCode).toBe(1)
 })
 

@@ -30,10 +30,11 @@ const options = {
 } as const
 const schism = commandIn(options)
 
-beforeAll(async () => {
+/** Writes the run and the histories that the examples of `--help` name. */
+const writeSamples = (cwd: string): void => {
   const { run, verdict, history } = sampleRun('set', { seconds: 20 })
   const id = '20261121T045757-redis-sentinel-set-1-0038'
-  const kept = createRunFolder(store, id)
+  const kept = createRunFolder(join(cwd, 'results', 'runs'), id)
   writeRun(kept, { ...run, id })
   writeVerdict(kept, { ...verdict, input: kept })
   const log = new HistoryLog(join(kept, files.history))
@@ -45,17 +46,22 @@ beforeAll(async () => {
     { type: 'invoke', process: 0, f: 'read', value: null },
     { type: 'ok', process: 0, f: 'read', value: 1 },
   ]
-  writeFileSync(join(folder, 'history.jsonl'), events.map((one) => JSON.stringify(one)).join('\n'))
+  writeFileSync(join(cwd, 'history.jsonl'), events.map((one) => JSON.stringify(one)).join('\n'))
   writeFileSync(
-    join(folder, 'history.edn'),
-    '{:type :invoke :process 0 :f :write :value 1}\n{:type :ok :process 0 :f :write :value 1}\n',
+    join(cwd, 'history.edn'),
+    '{:type :invoke :process 0 :f :write :value 1}\n{:type :ok :process 0 :f :write :value 1}\n' +
+      '{:type :invoke :process 0 :f :read :value nil}\n{:type :ok :process 0 :f :read :value 1}\n',
   )
   writeFileSync(
-    join(folder, 'txns.edn'),
+    join(cwd, 'txns.edn'),
     '{:type :invoke :process 0 :f :txn :value [[:append 1 1]]}\n' +
-      '{:type :ok :process 0 :f :txn :value [[:append 1 1]]}\n',
+      '{:type :ok :process 0 :f :txn :value [[:append 1 1]]}\n' +
+      '{:type :invoke :process 0 :f :txn :value [[:r 1 nil]]}\n' +
+      '{:type :ok :process 0 :f :txn :value [[:r 1 [1]]]}\n',
   )
-})
+}
+
+beforeAll(() => writeSamples(folder))
 
 describe('--json prints a document that matches its schema', () => {
   const fits = (command: string, text: string): void => {
@@ -66,7 +72,7 @@ describe('--json prints a document that matches its schema', () => {
   test.each([
     [
       'test',
-      ['test', 'raft', '--backend', 'sim', '--bug', 'RA3', '--time-limit', '3', '--runs', '2'],
+      ['test', 'raft', '--backend', 'sim', '--bug', 'RA3', '--time-limit', '3', '--repeat', '2'],
     ],
     ['hunt', ['hunt', 'raft', '--seeds', '1..2', '--time-limit', '2', '--jobs', '1']],
     ['check', ['check', 'history.jsonl', 'history.edn', '--witness']],
@@ -127,8 +133,14 @@ describe('--json prints a document that matches its schema', () => {
   })
 })
 
-/** The examples of these commands finish within a second, so they are executed. Other tests cover the remaining commands. */
-const cheap = ['check', 'convert', 'runs', 'show', 'diff']
+/** The exit codes of the examples that need neither containers nor minutes, in the order of `--help`. */
+const exampleCodes = {
+  check: [1, 0, 0, 0],
+  runs: [0, 0, 0],
+  show: [1, 1],
+  diff: [0, 0],
+  convert: [0, 0],
+}
 
 describe('the examples of --help', () => {
   test.each(Object.keys(commands))('of %s are valid', async (name) => {
@@ -151,19 +163,28 @@ describe('the examples of --help', () => {
     }
   })
 
-  test.each(cheap)('of %s run without a usage error', async (name) => {
-    const command = await commands[name]!()
-    const ended = command.examples.map(async ([example]) => {
-      const line = `"$0" "$1" ${example}`
-      return [example, await execa('bash', ['-c', line, process.execPath, bin], options)] as const
-    })
-    for (const [example, { exitCode, stderr }] of await Promise.all(ended))
-      expect([0, 1, 2], `${example}: ${stderr}`).toContain(exitCode)
+  test.each(Object.entries(exampleCodes))('of %s exit with %j', async (name, codes) => {
+    // In a new folder, `latest` is the sample run with its violation.
+    const cwd = mkdtempSync(join(folder, 'examples-'))
+    writeSamples(cwd)
+    const { examples } = await commands[name]!()
+    expect(examples).toHaveLength(codes.length)
+    for (const [nth, [example]] of examples.entries()) {
+      const { exitCode, stdout, stderr } = await commandIn({ cwd })(...splitWords(example))
+      expect(exitCode, `${example}: ${stdout}${stderr}`).toBe(codes[nth])
+    }
   })
 
-  test('of ci and merge run without a usage error', async () => {
-    const tiny = { system: 'raft', workload: 'register', backend: 'sim', timeLimit: 1, seeds: 3 }
-    const text = JSON.stringify({ runs: [tiny], unfinished: 'pass' })
+  test('of ci and merge exit with 0', async () => {
+    const tiny = {
+      system: 'raft',
+      workload: 'register',
+      backend: 'sim',
+      timeLimit: 2,
+      seeds: 3,
+      faults: 'none',
+    }
+    const text = JSON.stringify({ runs: [tiny] })
     writeFileSync(join(folder, 'schism.config.ts'), `export default ${text}`)
     writeFileSync(join(folder, 'gate.config.json'), text)
     const examples = (await commands.ci!()).examples.map(([example]) => example)
@@ -174,12 +195,11 @@ describe('the examples of --help', () => {
     const gate = examples.filter((example) => example.includes('gate'))
     for (const example of [...gate, third, ...others]) {
       const { exitCode, stderr } = await schism(...splitWords(example))
-      // One simulated second may have too few operations for a verdict.
-      expect([0, 2], stderr).toContain(exitCode)
+      expect(exitCode, stderr).toBe(0)
     }
     const [[merge]] = (await commands.merge!()).examples as [[string, string]]
     const { exitCode, stdout } = await schism(...splitWords(merge))
-    expect([0, 2]).toContain(exitCode)
+    expect(exitCode).toBe(0)
     expect(stdout).toContain('reports in')
   })
 
@@ -221,6 +241,12 @@ describe('the CLI', () => {
     [['--', '--color'], {}, undefined],
   ])('%j with env %j sets FORCE_COLOR to %j', (args, env, force) => {
     expect(chooseForceColor(args, env)).toBe(force)
+  })
+
+  test('--verbose adds the stack trace to an error', async () => {
+    const hasTrace = async (...more: readonly string[]) =>
+      /\n +at /.test((await schism('show', 'nothing', ...more)).stderr)
+    expect([await hasTrace(), await hasTrace('--verbose')]).toEqual([false, true])
   })
 
   test('--quiet still prints results', async () => {

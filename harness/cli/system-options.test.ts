@@ -40,6 +40,11 @@ describe('a user-defined system is rejected with a one-line error for', () => {
       /^schism: compose\.yml:3:3: services\.web: no port for the clients: .* --port 8080$/,
     ],
     [
+      'a missing file of variables',
+      [...of('compose.yml', 'redis', 'redis'), '--env-file', 'missing.env'],
+      /^schism: .*missing\.env/,
+    ],
+    [
       'YAML that is none',
       of('bad.yml', 'redis', 'redis'),
       /^schism: bad\.yml:4:1: Missing closing "quote$/,

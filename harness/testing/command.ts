@@ -19,6 +19,8 @@ export interface CommandResult {
 export interface CommandOptions {
   readonly cwd: string
   readonly env?: Readonly<Record<string, string>>
+  /** Called while the command runs, with each piece of its standard error. */
+  readonly onStderr?: (text: string) => void
 }
 
 /** Commands run one at a time, because the working directory and the environment are global to the process. */
@@ -26,19 +28,19 @@ const inTurn = oneAtATime()
 
 /** Returns a function that runs `schism` in `cwd`. By default, Docker is unreachable. */
 export const commandIn =
-  ({ cwd, env = {} }: CommandOptions) =>
+  (options: CommandOptions) =>
   (...args: readonly string[]): Promise<CommandResult> =>
-    inTurn(() => run(args, { cwd, env }))
+    inTurn(() => run(args, options))
 
 const run = async (
   args: readonly string[],
-  { cwd, env }: CommandOptions,
+  { cwd, env, onStderr }: CommandOptions,
 ): Promise<CommandResult> => {
   const { runCommandLine } = (await import(
     /* @vite-ignore */ built
   )) as typeof import('../cli/command-line.ts')
   const before = { cwd: process.cwd(), env: { ...process.env }, level: chalk.level, console }
-  const [stdout, stderr] = [captureOutput(process.stdout), captureOutput(process.stderr)]
+  const [stdout, stderr] = [captureOutput(process.stdout), captureOutput(process.stderr, onStderr)]
   process.chdir(cwd)
   Object.assign(process.env, { DOCKER_HOST: 'unix:///nowhere/docker.sock', NO_COLOR: '1' }, env)
   chalk.level = 0
@@ -59,12 +61,12 @@ const run = async (
 }
 
 /** Captures writes to stdout or stderr until `end` is called. */
-const captureOutput = (to: NodeJS.WriteStream) => {
+const captureOutput = (to: NodeJS.WriteStream, onText?: (text: string) => void) => {
   const chunks: Buffer[] = []
   const { write } = to
-  const take = (chunk: string | Uint8Array): void => void chunks.push(Buffer.from(chunk))
   to.write = (chunk: string | Uint8Array, ...rest: unknown[]) => {
-    take(chunk)
+    chunks.push(Buffer.from(chunk))
+    onText?.(chunks.at(-1)!.toString())
     const done = rest.find((one) => typeof one === 'function')
     if (done !== undefined) queueMicrotask(done as () => void)
     return true
