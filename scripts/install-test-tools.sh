@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs everything that the tests need on Debian: a Docker engine, Chromium, QEMU, Redis and gcc. Run it as root.
+# Installs everything that the tests need on Debian: a Docker engine, Chromium, Redis and gcc. Run it as root.
 # It installs only the missing packages, so it is safe to run it again.
 set -euo pipefail
 
@@ -10,13 +10,12 @@ bash "$(dirname "$0")/install-docker.sh"
 
 missing=()
 [[ -x /usr/bin/chromium ]] || missing+=(chromium)
-[[ -x /usr/bin/qemu-system-x86_64 ]] || missing+=(qemu-system-x86)
 # The package redis-server would also start a server and leave it running.
 command -v redis-server >/dev/null || missing+=(redis-tools)
 # The supervisor of --backend lockstep is built from C, and one of its test programs is C++.
 command -v cc >/dev/null && command -v c++ >/dev/null || missing+=(gcc g++)
 if ((${#missing[@]} == 0)); then
-  say 'Chromium, QEMU, Redis and gcc are installed'
+  say 'Chromium, Redis and gcc are installed'
   exit 0
 fi
 
