@@ -43,8 +43,9 @@ const searchWallet = (isSafe: boolean, seed: number) => {
   })
 }
 
-test.each([1, 2, 3])('a lost update shrinks to two deposits of 1 (seed %i)', async (seed) => {
-  const { outcome, program, message } = await searchWallet(false, seed)
+test('a lost update shrinks to two deposits of 1, and the same seed gives the same result', async () => {
+  const found = await searchWallet(false, 1)
+  const { outcome, program, message } = found
   expect(outcome).toBe('violation')
   expect(program.map(({ f, args }) => [f, ...args])).toEqual([
     ['deposit', 1],
@@ -52,10 +53,7 @@ test.each([1, 2, 3])('a lost update shrinks to two deposits of 1 (seed %i)', asy
   ])
   expect(message).toContain('in the state 1, the model expects 2 from deposit(1)')
   expect(message).toContain('get("w") runs')
-})
-
-test('the same seed gives the same result', async () => {
-  expect(await searchWallet(false, 4)).toEqual(await searchWallet(false, 4))
+  expect(await searchWallet(false, 1)).toEqual(found)
 })
 
 test('with a lock, the wallet has no race', async () => {

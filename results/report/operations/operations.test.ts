@@ -166,7 +166,8 @@ describe('operation encoding', () => {
         refused++
         return block
       })
-      expect(inflated, `byte ${at}`).toEqual(block)
+      // `toEqual` would compare the bytes one by one, which takes seconds in all.
+      expect(Buffer.compare(inflated!, block!), `byte ${at}`).toBe(0)
     }
     expect(refused).toBeGreaterThan(bytes.length - 10)
     for (const length of [0, 1, 7, bytes.length >> 1, bytes.length - 1])
