@@ -1,7 +1,7 @@
 /** The last step of `npm run build`: adds the assets and the types to both packages, and removes what has lost its source. */
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
-import { buildPage, pageFileNames } from '../dist/results/report/page-build.js'
+import { cachedPage, pageFileNames } from '../dist/results/report/page-build.js'
 import { listTransitiveImports, packageEntryPoints } from './api/declarations.mjs'
 import { root } from './setup.mjs'
 
@@ -50,7 +50,7 @@ remove('dist/node_modules')
 for (const file of listFiles('dist').filter(isLeftOver)) remove(`dist/${file}`)
 
 for (const page of [REPORT_PAGE, 'harness/commands/serve/page']) {
-  const files = await buildPage(join(root, page))
+  const files = await cachedPage(join(root, page), join(root, 'node_modules/.cache/schism-page'))
   for (const [part, name] of Object.entries(pageFileNames))
     write(`dist/${page}/${name}`, files[part])
 }
