@@ -39,5 +39,7 @@ const namesNoCode = (command: string): boolean =>
  */
 export const readRun = (folder: string): RunRecord => {
   const run = readJson(join(folder, files.run), z.preprocess(upgradeStoredRun, runRecord))
-  return namesNoCode(run.command) ? run : { ...run, command: formatReplayCommand(folder) }
+  // The virtual machine is gone, but `schism replay` can still repeat its runs in containers.
+  const isUsable = namesNoCode(run.command) && !run.command.includes(' --cluster vm')
+  return isUsable ? run : { ...run, command: formatReplayCommand(folder) }
 }

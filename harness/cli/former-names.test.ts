@@ -1,9 +1,12 @@
 /** `--backend` was once called `--cluster`. Scripts, configurations and stored files with that name must keep working. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
+import { ciRecord } from '../../results/ci/record.ts'
+import { makeCase, makeRecord } from '../../results/ci/testing/sample.ts'
 import { findingPlan } from '../../results/finding.ts'
 import { readRun } from '../../results/read-run.ts'
 import { readConfig } from '../commands/ci/config.ts'
@@ -34,6 +37,12 @@ test('a configuration and the options of runTest accept "cluster"', () => {
     runs: [{ backend: ['sim'] }],
   })
   expect(parseTestOptions({ system: 'raft', cluster: 'sim' }).parameters.backend).toBe('sim')
+})
+
+test('the record of a shard may say "cluster"', () => {
+  const record = JSON.stringify(makeRecord([makeCase()])).replace('"backend"', '"cluster"')
+  expect(record).toContain('"cluster"')
+  expect(ciRecord.parse(JSON.parse(record)).cases[0]!.backend).toBe('sim')
 })
 
 test('a finding of the former virtual machine moves to containers', () => {

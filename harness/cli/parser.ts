@@ -78,6 +78,8 @@ const explainParseError = (
   }
   if (command !== undefined && message.startsWith('Not enough non-option arguments'))
     return `too few arguments: expected schism ${command.command}`
+  if (/Argument: backend, Given: "vm"/.test(message))
+    return '--backend vm: the virtual machine was removed; use --backend lockstep for exact replays'
   const [, bare] = /^Not enough arguments following: (\S+)/.exec(message) ?? []
   if (bare !== undefined) return `--${bare}: expected a value`
   const [, , given] = /^Unknown (argument|command)s?: ([^,]+)/.exec(message) ?? []

@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import { readJson } from '../archive/read-json.ts'
 import { reasonSchema } from '../archive/verdict.ts'
-import { backendNames } from '../backends.ts'
+import { backendNames, upgradeStoredRun } from '../backends.ts'
 import { type Conclusion, conclude, concludeWith, hasReason, outcomes, VALID } from '../outcome.ts'
 import { violationShare } from '../violation-share.ts'
 
@@ -91,7 +91,7 @@ export const ciRecord = z.object({
     .describe('if the budget was too short: estimated time for all tests'),
   problems: z.array(reasonSchema).describe('errors outside of the tests, such as a missing shard'),
   code: count.describe('exit code'),
-  cases: z.array(caseRecord),
+  cases: z.array(z.preprocess(upgradeStoredRun, caseRecord)),
 })
 export type CiRecord = z.infer<typeof ciRecord>
 
