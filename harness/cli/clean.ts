@@ -20,7 +20,8 @@ export const cleanCommand = defineCommand({
 
 async function clean(args: Arguments<typeof options>): Promise<readonly Conclusion[]> {
   const reports: Partial<CleanReport>[] = []
-  for (const backend of Object.values(backends))
+  // Containers come last, because their clean-up fails if no engine answers.
+  for (const backend of Object.values(backends).toReversed())
     reports.push(await backend.clean({ all: args.all ?? false, kept: true }))
   const list = (kind: keyof CleanReport) => reports.flatMap((report) => report[kind] ?? [])
   const removed: CleanReport = {
