@@ -148,6 +148,12 @@ test('a fault that the usual backend lacks moves the run, and a remark says so',
   ])
 })
 
+test('each backend refuses every other kind of target', () => {
+  for (const target of targets)
+    for (const { kinds } of listAccepting({ target }))
+      expect(kinds.some((kind) => target[kind] !== undefined)).toBe(true)
+})
+
 test('only a reference system is simulated, and only if that is preferred', async () => {
   const choose = (name: string, isPreferred: boolean) =>
     chooseBackend({ target: named(name) }, { prefersSimulation: () => isPreferred })

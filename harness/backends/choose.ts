@@ -1,6 +1,6 @@
 /**
  * Chooses the backend of a run. The advice after a refusal comes from asking the other backends, so it never leads to a
- * second refusal.
+ * second refusal. Whether this host can run the advised backend is a separate question, for its `probe`.
  */
 import type { BackendName } from '../../results/backends.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -57,8 +57,9 @@ export const chooseBackend = async (
   const order = new Set([...(isSimulated ? [backends.sim] : []), ...Object.values(backends)])
   const findFirst = (wanted: Demand) => [...order].find((one) => one.refuse(wanted) === undefined)
   const usual = findFirst({ target })!
-  const first = findFirst(demand) ?? usual
-  requireAccepted(demand, first.name)
+  const first = findFirst(demand)
+  if (first === undefined)
+    throw new UsageError(`no backend accepts this run: ${usual.name} ${usual.refuse(demand)}`)
   if (first !== usual)
     remark?.(`using --backend ${first.name}: ${usual.name} ${usual.refuse(demand)}`)
   // Servers need the container engine on every backend, so only a program can move to one that needs less from the host.
@@ -75,6 +76,26 @@ export const toDemand = ({ nodes, schedule }: RunRecord, target: Target): Demand
   nodes,
   schedule,
 })
+
+/**
+ * Chooses a backend, and plans a run for it. Only the plan shows what a schedule file or a template needs, so the choice is
+ * made again if the first backend refuses the planned run.
+ * @throws UsageError as `chooseBackend` and `plan` do
+ */
+export const planOnBackend = async <Planned extends { readonly run: RunRecord }>(
+  demand: Demand,
+  preferences: Preferences,
+  plan: (backend: BackendName) => Planned,
+): Promise<Planned> => {
+  const remarks: string[] = []
+  const remark = (line: string): void => void remarks.push(line)
+  const planned = plan(await chooseBackend(demand, { ...preferences, remark }))
+  const whole = toDemand(planned.run, demand.target)
+  if (backends[planned.run.backend].refuse(whole) !== undefined)
+    return plan(await chooseBackend(whole, preferences))
+  for (const line of remarks) preferences.remark?.(line)
+  return planned
+}
 
 /** Prepares a run on its backend. @throws UsageError if the backend refuses; EnvironmentError if this host cannot run it */
 export const openBackend = async (

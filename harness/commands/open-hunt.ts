@@ -1,8 +1,9 @@
 /** Shared by `hunt` and `campaign`: plans the search, opens its executor and sets up the chooser and the minimizer. */
 
 import { resolve } from 'node:path'
+import type { BackendName } from '../../results/backends.ts'
 import { defined } from '../../results/defined.ts'
-import { chooseBackend } from '../backends/choose.ts'
+import { chooseBackend, planOnBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
@@ -102,10 +103,8 @@ const specifyHunt = async (
   const { seed: _, backend: asked, workload, ...parameters } = request.parameters
   const { planFile, options } = request
   findScheduleSource(planFile, parameters)
-  const preferences = { asked, prefersSimulation: () => true, remark }
-  const backend = await chooseBackend(listDemands(found, parameters), preferences)
   const name = workload && resolveWorkloadName(workload, found.catalog)
-  return {
+  const specify = (backend: BackendName): Hunt => ({
     ...found.spec,
     timeLimitS: backends[backend].hunt.timeLimitS,
     ...resolveFileNames(parameters, found.catalog),
@@ -116,7 +115,14 @@ const specifyHunt = async (
     }),
     backend,
     options: hideOptions({ ...found.spec, workload: name, options }, found.catalog).options,
-  }
+  })
+  const demand = listDemands(found, parameters)
+  const preferences = { asked, prefersSimulation: () => true, remark }
+  // A hunt that draws its own schedules keeps to the abilities of its backend.
+  if ((planFile ?? parameters.template) === undefined)
+    return specify(await chooseBackend(demand, preferences))
+  const plan = (backend: BackendName) => ({ run: drawRun(specify(backend), 1, found.catalog) })
+  return specify((await planOnBackend(demand, preferences, plan)).run.backend)
 }
 
 /**

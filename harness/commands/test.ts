@@ -3,7 +3,7 @@
 import type { BackendName } from '../../results/backends.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
 import { testsProgram } from '../../results/user-system.ts'
-import { chooseBackend, requireAccepted, toDemand } from '../backends/choose.ts'
+import { planOnBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import type { Job, RunResult } from '../executor/executor.ts'
@@ -27,17 +27,19 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
   const { parameters, options, planFile, runs: count = 1, budgetMs } = asked
   const { queueAddress, printLine, warn } = context
   const system = await loadGivenSystem(asked)
-  const backend = await chooseBackend(listDemands(system, parameters), {
+  const preferences = {
     asked: parameters.backend,
     prefersSimulation: async () => !(await hasContainerEngine(queueAddress)),
     remark: printLine,
+  }
+  const demand = listDemands(system, parameters)
+  const { request, run } = await planOnBackend(demand, preferences, (backend) => {
+    const request = makeRequest({ system, backend, parameters, options, planFile, warn })
+    return { request, run: planRun(request, system.catalog) }
   })
-  const onViolation = chooseOnViolation(asked, backend, context)
-  const request = makeRequest({ system, backend, parameters, options, planFile, warn })
+  const onViolation = chooseOnViolation(asked, run.backend, context)
   const planNth = (nth: number) =>
     planRun({ ...request, seed: (request.seed + nth) % (MAX_SEED + 1) }, system.catalog)
-  const run = planNth(0)
-  requireAccepted(toDemand(run, system), backend)
   for (const fault of testsProgram(run) ? (parameters.faults ?? []) : [])
     if (run.nodes === 1 && !run.faults.includes(fault))
       warn(`${fault} is left out: a single node has no links to other nodes`)

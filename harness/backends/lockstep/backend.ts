@@ -27,6 +27,7 @@ const withAdvice = (environment: Environment, advise: () => string): Environment
 export const lockstepBackend: Backend = {
   ...backendTraits.lockstep,
   name: 'lockstep',
+  kinds: ['source', 'program'],
   cost: { overheadMs: 1000, speed: 5 },
   deadline: { overheadMs: 10 * MINUTE_MS, speed: 1 / 30 },
   hunt: { budgetMs: 2 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 20 },

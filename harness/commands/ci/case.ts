@@ -6,8 +6,9 @@
 import type { BackendName } from '../../../results/backends.ts'
 import type { FindingPlan } from '../../../results/finding.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import type { Demand } from '../../backends/backend.ts'
-import { chooseBackend, listAccepting } from '../../backends/choose.ts'
+import type { Target } from '../../backends/backend.ts'
+import type { Preferences } from '../../backends/choose.ts'
+import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import type { RunRequest } from '../../run/request.ts'
@@ -41,23 +42,23 @@ export const describeFaults = ({ faults = [], template, planFile }: RunRequest):
   planFile ?? template ?? (faults.join(',') || 'none')
 
 /**
- * Chooses the backend of a case: its own setting, otherwise that of the configuration. `auto` simulates a reference system
- * if the case prefers that, or if no container engine is available.
+ * The preferences for the backend of a case: its own setting, otherwise that of the configuration. `auto` simulates a
+ * reference system if the case prefers that, or if no container engine is available.
  */
-export const chooseCaseBackend = (
-  demand: Demand,
+export const findPreferences = (
+  target: Target,
   own: BackendName | undefined,
   prefersSimulation: boolean,
-  { config, hasEngine }: CaseContext,
-): Promise<BackendName> => {
-  // One configuration may list programs and servers, so its setting applies only to the systems that the backend runs.
-  const general = listAccepting({ target: demand.target }).find(
-    ({ name }) => name === config.backend,
-  )
-  return chooseBackend(demand, {
-    asked: own ?? general?.name,
+  { config, hasEngine, warn }: CaseContext,
+): Preferences => {
+  const general = config.backend === 'auto' ? undefined : backends[config.backend]
+  // One configuration may list programs and servers, so its setting applies only to the systems of its kind.
+  const applies = general?.kinds.some((kind) => target[kind] !== undefined)
+  return {
+    asked: own ?? (applies ? general?.name : undefined),
     prefersSimulation: () => prefersSimulation || !hasEngine,
-  })
+    remark: (line) => warn(`${target.spec.system}: ${line}`),
+  }
 }
 
 /** Runs `work`. If it throws a UsageError, prepends `place` (such as a configuration entry) to the message. */

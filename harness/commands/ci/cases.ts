@@ -8,7 +8,7 @@ import { formatReplayCommand } from '../../../results/replay-command.ts'
 import type { RunRecord, SystemSpec } from '../../../results/run.ts'
 import { tally } from '../../../results/tally.ts'
 import { mapPaths, type UserSystem } from '../../../results/user-system.ts'
-import { requireAccepted, toDemand } from '../../backends/choose.ts'
+import { chooseBackend, toDemand } from '../../backends/choose.ts'
 import { backends, findObstacle } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
@@ -26,7 +26,7 @@ import {
 } from '../../run/trust.ts'
 import { hasSeededBug } from '../../search/minimize/finding.ts'
 import { type ResolvedSystem, resolveSystem } from '../../targets/resolve.ts'
-import { type Case, type CaseContext, chooseCaseBackend, withErrorPrefix } from './case.ts'
+import { type Case, type CaseContext, findPreferences, withErrorPrefix } from './case.ts'
 import type { MatrixEntry } from './config.ts'
 import { makeEntryCases } from './entry.ts'
 
@@ -157,17 +157,20 @@ const makeFindingCase = async (
     ...findingToRequest(plan, catalog),
     ...spec,
     planFile,
-    backend: await chooseCaseBackend(
-      { target: system },
-      await findOwnBackend(plan),
-      isSimulated,
-      context,
-    ),
     ...(hasSeededBug(plan) && { expect: [anomaly, ...others].join(',') }),
   }
-  const run = planRun(request, catalog)
+  const preferences = findPreferences(system, await findOwnBackend(plan), isSimulated, context)
+  const wanted = await chooseBackend({ target: system }, preferences)
+  let run = planRun({ ...request, backend: wanted }, catalog)
+  // A finding may need more than the configured backend offers, such as a trigger on messages. It must still be replayed.
+  const demand = toDemand(run, system)
+  const refusal = backends[wanted].refuse(demand)
+  if (refusal !== undefined) {
+    const backend = await chooseBackend(demand, { prefersSimulation: () => isSimulated })
+    context.warn(`${folder}: using --backend ${backend}: ${wanted} ${refusal}`)
+    run = planRun({ ...request, backend }, catalog)
+  }
   requireConfigured(run, entries, catalog)
-  requireAccepted(toDemand(run, system), run.backend)
   return {
     name: `finding ${plan.system} ${basename(folder)}`,
     place: folder,

@@ -1,9 +1,12 @@
 /** Configurations. Every mistake gives a one-line error that names the file, the field and what was expected. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { loadCatalog } from '../../base/catalog.ts'
+import { random } from '../../base/random.ts'
+import { buildTopology } from '../../run/schedule/topology.ts'
 import { makeCases } from './cases.ts'
 import { readConfig } from './config.ts'
 import { loadConfig } from './file.ts'
@@ -31,6 +34,33 @@ const casesIn = async (config: object) =>
   })
 
 describe('a configuration', () => {
+  test('moves an entry to the backend that its plan needs, and says so', async () => {
+    const episode = { at: 1, for: 1, fault: 'kill', plan: { targets: 'all' } }
+    const { plan } = catalog.faults.get('crash-at-call')!
+    const topology = buildTopology(catalog.systems.get('etcd')!, 5)
+    const crash = { ...episode, fault: 'crash-at-call', plan: plan(topology, random(1), 0) }
+    file('kill.json', JSON.stringify({ episodes: [episode] }))
+    file('crash.json', JSON.stringify({ episodes: [crash] }))
+    const cases = await casesIn({
+      runs: [{ system: 'etcd', nodes: 5, plan: ['kill.json', 'crash.json'] }],
+    })
+    expect(cases.map(({ run }) => run.backend)).toEqual(['docker', 'lockstep'])
+    expect(remarks.splice(0)).toContainEqual(
+      expect.stringMatching(/^etcd: using --backend lockstep/),
+    )
+  })
+
+  test('replays a finding on its own backend if the configured one refuses it', async () => {
+    const path = join(import.meta.dirname, '../../../corpus/findings/raft/RA3/plan.json')
+    const plan = JSON.parse(readFileSync(path, 'utf8'))
+    const aimed = { when: { on: 'send' }, for: 1, fault: 'kill', plan: { targets: 'one' } }
+    mkdirSync(join(folder, 'aimed/raft/RA3'), { recursive: true })
+    file('aimed/raft/RA3/plan.json', JSON.stringify({ ...plan, schedule: { episodes: [aimed] } }))
+    const [replay] = await casesIn({ backend: 'docker', findings: 'aimed' })
+    expect(replay!.run.backend).toBe('sim')
+    expect(remarks.splice(0).join()).toContain('docker cannot trigger a fault on messages')
+  })
+
   test('yields one uniquely named case for each combination of the values in an entry', async () => {
     const cases = await casesIn({
       seed: 5,
@@ -185,7 +215,11 @@ describe('an invalid configuration', () => {
     ],
     [
       { runs: [{ system: 'etcd', backend: 'sim' }] },
-      'runs.0: --backend sim: cannot simulate etcd, only the reference systems in "schism list" and those from defineSimulation; use --backend docker',
+      /^runs\.0: --backend sim: cannot simulate etcd, only .*; use --backend docker$/,
+    ],
+    [
+      { backend: 'lockstep', runs: [{ system: 'mongodb' }] },
+      'runs.0: --backend lockstep: cannot run mongodb; use --backend docker',
     ],
     [{ runs: [{ system: './nowhere.ts' }] }, /runs\.0: .*nowhere\.ts: no such file/],
     [{ runs: [run], findings: 'nowhere' }, 'findings: nowhere: no such folder'],

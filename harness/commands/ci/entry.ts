@@ -6,12 +6,12 @@ import {
   type RunParameters,
   toConfigName,
 } from '../../../results/run-parameters.ts'
-import { requireAccepted, toDemand } from '../../backends/choose.ts'
+import { planOnBackend, requireAccepted, toDemand } from '../../backends/choose.ts'
 import { hasReference } from '../../base/secret-references.ts'
 import { planRun } from '../../run/plan.ts'
 import { listDemands, makeRequest, type RunRequest } from '../../run/request.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
-import { type Case, type CaseContext, chooseCaseBackend, describeFaults } from './case.ts'
+import { type Case, type CaseContext, describeFaults, findPreferences } from './case.ts'
 import type { MatrixEntry } from './config.ts'
 
 /** Creates one case for each combination of an entry's values. @throws UsageError for an impossible case */
@@ -26,21 +26,19 @@ export const makeEntryCases = async (
   const cases: Case[] = []
   for (const planFile of entry.plan?.map(resolvePath) ?? [undefined])
     for (const parameters of listCombinations(entry)) {
-      const demand = listDemands(system, parameters)
-      const backend = await chooseCaseBackend(demand, parameters.backend, false, context)
-      const first = makeRequest({
-        system,
-        backend,
-        parameters,
-        options,
-        planFile,
-        seed: config.seed,
-        warn,
-      })
-      for (const seed of listSeeds(entry, first.seed)) {
-        const request = { ...first, seed }
-        const run = planRun(request, system.catalog)
-        requireAccepted(toDemand(run, system), backend)
+      const first = await planOnBackend(
+        listDemands(system, parameters),
+        findPreferences(system, parameters.backend, false, context),
+        (backend) => {
+          const input = { system, backend, parameters, options, planFile, seed: config.seed, warn }
+          const request = makeRequest(input)
+          return { request, run: planRun(request, system.catalog) }
+        },
+      )
+      for (const seed of listSeeds(entry, first.request.seed)) {
+        const request = { ...first.request, seed }
+        const run = seed === first.run.seed ? first.run : planRun(request, system.catalog)
+        requireAccepted(toDemand(run, system), run.backend)
         cases.push({
           name: nameCase(request, entry, run),
           place,
