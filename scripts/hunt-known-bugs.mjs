@@ -35,13 +35,13 @@ const showsBug = (run, { anomaly, parameters, schedule }) => {
  * `commands`, because only a plan can run it.
  * @param bugs name → known bug
  */
-export const huntKnownBugs = async function* (bugs, cluster, budgetS) {
+export const huntKnownBugs = async function* (bugs, backend, budgetS) {
   const possible = [...bugs].filter(([, { parameters }]) => parameters.workload !== 'commands')
   const versions = new Set(possible.map(([, { system, affected }]) => `${system} ${affected}`))
   for (const version of versions) {
     const [system, affected] = version.split(' ')
     const store = mkdtempSync(join(tmpdir(), 'schism-known-bugs-'))
-    const search = `--all --jobs 1 --budget ${budgetS}s --shrink 1ms --cluster ${cluster}`
+    const search = `--all --jobs 1 --budget ${budgetS}s --shrink 1ms --backend ${backend}`
     const hunt = ['hunt', system, '--version', affected, ...search.split(' '), '--store', store]
     const wanted = possible.filter(([, bug]) => `${bug.system} ${bug.affected}` === version)
     const hasFoundAll = () =>
@@ -58,7 +58,7 @@ export const huntKnownBugs = async function* (bugs, cluster, budgetS) {
       const run = runs.find((one) => showsBug(one, bug))
       const tookS = Math.round((run ? run.endedMs - begunMs : tookMs) / 1000)
       // A hunt counts its seeds from 1.
-      yield [name, { cluster, isFound: run !== undefined, runs: run?.seed ?? trials.length, tookS }]
+      yield [name, { backend, isFound: run !== undefined, runs: run?.seed ?? trials.length, tookS }]
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The built package contains its code twice. `dist/` has one file per module; these files are copied into containers and the
- * virtual machine. `dist/packed/` has the same modules merged into a few files, and the host runs those
+ * The built package contains its code twice. `dist/` has one file per module; these files are bundled for containers and for
+ * virtual time. `dist/packed/` has the same modules merged into a few files, and the host runs those
  * (`scripts/join-modules.mjs`).
  *
  * In packed code, `import.meta.dirname` and `import.meta.filename` still name the unpacked file, because scripts and pages

@@ -8,7 +8,6 @@ const linuxOnly = [
   'harness/backends/docker/programs',
   'harness/backends/shared/engine/engine',
   'harness/backends/docker/tunnel/tunnel',
-  'harness/backends/vm/machine',
 ]
 
 const posixOnly = [

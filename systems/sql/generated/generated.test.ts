@@ -1,4 +1,4 @@
-/** Checks what generated SQL sends to a server that only records statements. `generated.docker.test.ts` uses real ones. */
+/** Checks what generated SQL sends to a server that only records statements. `generated.acceptance.test.ts` uses real ones. */
 import { describe, expect, test } from 'vitest'
 import {
   type ClientContext,
