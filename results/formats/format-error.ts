@@ -3,4 +3,9 @@
 /** A malformed history. The message is one line: the location, what was found and what was expected. */
 export class FormatError extends Error {
   override readonly name = 'FormatError'
+
+  /** A message may quote the input. Its line breaks are escaped, so that the error stays on one line. */
+  constructor(message: string) {
+    super(message.replaceAll('\n', '\\n'))
+  }
 }

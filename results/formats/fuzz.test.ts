@@ -85,6 +85,11 @@ test.each([
   expect(String(value)).toBe(String({}))
 })
 
+test('the error for a backslash at the end of a line in EDN has one line', () => {
+  const text = '{:type :invoke, :process 0, :f :w, :value "5 \\\n"}\n'
+  expect(() => readHistoryFrom(text, 'h')).toThrow(/^h:\d[^\n]+no escape such as[^\n]+$/)
+})
+
 describe.each(Object.entries(samples))('a mutated history in the format %s', (format, text) => {
   const name = format as FormatName
   const bytes = Buffer.from(text)
