@@ -4,7 +4,7 @@ import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'n
 import { join } from 'node:path'
 import { transformSync } from 'rolldown/utils'
 import type { Context, Outcome, Part } from './part.ts'
-import { runSchism } from './schism.ts'
+import { type RunResult, runSchism } from './schism.ts'
 import { digest, listSources, root } from './sources.ts'
 
 /** A number of runs, unlike a time limit, gives the same result on every host. */
@@ -31,19 +31,20 @@ const plant = (patch: string, copy: string): void => {
   }
 }
 
+interface Hunt {
+  readonly trials: readonly { readonly outcome: string }[]
+  readonly results?: readonly RunResult[]
+}
+
 const hunt = async (context: Context, patch: string, system: string): Promise<Outcome> => {
   const copy = join(context.folder, 'schism')
   plant(patch, copy)
   const argv = `hunt ${system} --seed 1 --runs ${MAX_RUNS} --jobs 1 --shrink 1ms`.split(' ')
-  const { trials } = await runSchism<{ readonly trials: readonly { readonly outcome: string }[] }>(
-    context,
-    argv,
-    copy,
-  )
+  const { trials, results } = await runSchism<Hunt>(context, argv, copy)
   const at = trials.findIndex(({ outcome }) => outcome === 'violation')
   return at === -1
     ? { passed: false, note: `not found in ${trials.length} runs` }
-    : { passed: true, note: `found in run ${at + 1}` }
+    : { passed: true, note: `found in run ${at + 1}: ${results?.[0]?.anomalies[0]?.type}` }
 }
 
 /** @param name a folder of patches in corpus/ */
