@@ -48,7 +48,9 @@ export const renameClusterField = (value: unknown): unknown => {
 
 /** Updates a stored run or finding. Runs of the former virtual machine move to `docker`, which runs the same containers. */
 export const upgradeStoredRun = (value: unknown): unknown => {
-  const renamed = renameClusterField(value)
-  const { machine, ...rest } = Object(renamed)
-  return machine !== undefined || rest.backend === 'vm' ? { ...rest, backend: 'docker' } : renamed
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  // If somebody has added `backend` to an old file, it wins over `cluster`.
+  const { cluster, machine, ...rest } = value as Readonly<Record<string, unknown>>
+  const backend = rest.backend ?? (machine === undefined ? cluster : 'vm')
+  return backend === undefined ? rest : { ...rest, backend: backend === 'vm' ? 'docker' : backend }
 }
