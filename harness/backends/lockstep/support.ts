@@ -81,9 +81,14 @@ const refuseServers = ({ target, nodes }: Demand): string | undefined => {
   if (network?.ipv6) return 'cannot give nodes IPv6 addresses'
   if (Object.values(network?.fixed ?? {}).some(({ ipv4 }) => ipv4 !== undefined))
     return 'cannot give nodes fixed addresses'
-  return [...listPlaceholderSpecs(system)]
-    .map(([name, { settings }]) => refuseSettings(name, settings))
-    .find(Boolean)
+  try {
+    return [...listPlaceholderSpecs(system)]
+      .map(([name, { settings }]) => refuseSettings(name, settings))
+      .find(Boolean)
+  } catch {
+    // The user's `spec` may throw with default options. The run calls it again, and reports the error with its place.
+    return undefined
+  }
 }
 
 export const refuseLockstep = (demand: Demand): string | undefined => {
