@@ -50,7 +50,8 @@ runs:
         BUDGET: ${{ inputs.budget }}
         SHARD: ${{ inputs.shard }}
         SEED: ${{ inputs.seed }}
-        BACKEND: ${{ inputs.backend || inputs.cluster }}
+        BACKEND: ${{ inputs.backend }}
+        CLUSTER: ${{ inputs.cluster }}
         MERGE: ${{ inputs.merge }}
         OUTPUT: ${{ inputs.output }}
       run: |
@@ -61,7 +62,7 @@ runs:
           [ -z "$BUDGET" ] || words+=(--budget "$BUDGET")
           [ -z "$SHARD" ] || words+=(--shard "$SHARD")
           [ -z "$SEED" ] || words+=(--seed "$SEED")
-          [ -z "$BACKEND" ] || words+=(--backend "$BACKEND")
+          [ -z "$BACKEND$CLUSTER" ] || words+=(--backend "${BACKEND:-$CLUSTER}")
           [ -z "$CONFIG" ] || words+=("$CONFIG")
         fi
         code=0

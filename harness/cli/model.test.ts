@@ -12,7 +12,7 @@ const described = {
   workload: 'the workload: to run, to load from a file, to list the runs of, or to serve',
   faults: 'the faults: to inject, or to list the runs of',
   seed: 'the seed: to use, or to list the runs of',
-  cluster: 'where runs take place; ci adds auto, and a worker takes several',
+  backend: 'where runs take place; ci adds auto, and a worker takes several',
   option: 'name=value for a plug-in',
   runs: 'the number of runs',
   budget: 'the time limit of the command',

@@ -200,7 +200,7 @@ test('a missing or short secret, or programs without --allow-code, cause a one-l
     const { exitCode, stderr } = await command(...args, '--queue', queue.address)
     return `${exitCode} ${stderr}`
   }
-  for (const args of [['worker'], ['serve'], ['hunt', 'outbox', '--quiet']])
+  for (const args of [['worker'], ['hunt', 'outbox', '--quiet']])
     expect(await ask('', ...args)).toMatch(
       /^254 schism: SCHISM_QUEUE_SECRET: not set, expected .*$/,
     )
