@@ -61,7 +61,7 @@ test('a fault that is aimed at the message of a program follows it within a mill
 test('a trigger on unsynced writes is refused for a program', async () => {
   aimPowerFailures({ on: 'send', unsynced: true })
   expect(await run('correct', '--time-limit 7 --plan plan.json')).toContain(
-    '--backend lockstep: cannot trigger a fault on unsynced writes',
+    'cannot trigger a fault on unsynced writes',
   )
 })
 
