@@ -1,8 +1,8 @@
 /** Tests the built `RunnerProcess`, because it starts a child process. */
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
+import { readRun } from '../../results/read-run.ts'
 import { withTempFolder } from '../base/temp-folder.ts'
 import { DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
 import type { RunResult } from './executor.ts'
@@ -11,7 +11,7 @@ const root = join(import.meta.dirname, '../..')
 const built = pathToFileURL(join(root, 'dist/packed/harness/executor/runner.js')).href
 const { RunnerProcess } = (await import(/* @vite-ignore */ built)) as typeof import('./runner.ts')
 
-const spec = JSON.parse(readFileSync(join(root, 'corpus/findings/raft/RA4/run.json'), 'utf8'))
+const spec = readRun(join(root, 'corpus/findings/raft/RA4'))
 
 afterEach(() => void vi.useRealTimers())
 
