@@ -85,7 +85,7 @@ const toys: Readonly<Record<string, string>> = {
   'workloads/toy-count.ts': `
     import { rising } from '../checkers/data-types/toy-rising.ts'
     import { defineWorkload, type SetCall } from '../harness/index.ts'
-    import { iterate } from './run/generators/index.ts'
+    import { iterate } from '../harness/run/generators/index.ts'
 
     export default defineWorkload({
       summary: 'a toy workload',
