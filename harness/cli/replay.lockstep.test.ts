@@ -143,6 +143,8 @@ test('without the supervisor, a test and a replay say that they use real time', 
   const onMac = (...words: readonly string[]) =>
     execa('node', [darwin, join(root, 'bin/schism.mjs'), ...words], { cwd, reject: false })
   await schism('test', ...writeScript())
-  expect((await onMac('replay', 'latest')).stderr).toMatch(/needs Linux.*; using --backend programs/)
+  expect((await onMac('replay', 'latest')).stderr).toMatch(
+    /needs Linux.*; using --backend programs/,
+  )
   expect((await onMac('test', ...writeScript())).stderr).toMatch(/running in real time: .*Linux/)
 })
