@@ -5,13 +5,11 @@
 export const NOT_RUN_YET: readonly string[] = [
   'blind-bugs',
   'bullmq-postgres',
-  'consul',
   'dbos',
   'deployments',
   'etcd',
   'galera',
   'garage',
-  'graphile-worker',
   'mariadb',
   'minio',
   'mongodb',
@@ -26,6 +24,5 @@ export const NOT_RUN_YET: readonly string[] = [
   'postgres-replicated',
   'rabbitmq',
   'seaweedfs',
-  'tarantool',
   'zookeeper',
 ]
