@@ -28,13 +28,20 @@ export const runCase = async (
     (!hasSeededBug(finding) || concludeCase(one, result).outcome === 'valid')
   if (isShown(own) || ['error', 'interrupted'].includes(own.verdict.outcome)) return own
   const seeds: number[] = []
+  const validSeeds: number[] = []
   await measureReproduction({
     executor,
     jobs: withSeeds({ spec: run, keep: 'never' }, countSeeds(one) - 1, 1),
     isEnough: () => seeds.length > 0,
-    onResult: (result, { spec }) => void (isShown(result) && seeds.push(spec.seed)),
+    onResult: (result, { spec }) => {
+      if (isShown(result)) seeds.push(spec.seed)
+      else if (result.verdict.outcome === 'valid') validSeeds.push(spec.seed)
+    },
     signal,
   })
+  // A fix can move the few calls of a finding into its fault, which leaves that seed without a verdict for good.
+  if (seeds.length === 0 && own.verdict.outcome === 'unknown' && !signal.aborted)
+    seeds.push(...validSeeds)
   if (seeds.length === 0) return own
   return executor.run({ spec: { ...run, seed: Math.min(...seeds) }, keep: 'unless-valid' }, signal)
 }
