@@ -63,7 +63,7 @@ describe('parseOption', () => {
   test.each(Object.entries(kinds))('parses every accepted %s again after formatting', (_, kind) => {
     const texts = fc.oneof(
       fc.string(),
-      fc.constantFrom('any', 'on', 'off', '1'),
+      fc.constantFrom('any', 'on', 'off', '1', '-0'),
       fc.stringMatching(/^\d{1,4}(\.\d{1,3})?(|ms|s|m|KB|MB)$/),
     )
     fc.assert(

@@ -187,7 +187,8 @@ const parseText = (declaration: OptionDeclaration, text: string): unknown => {
 
 /** Parses a decimal number, or returns NaN. `Number` alone would also accept an empty string, `0x10` and `Infinity`. */
 const parseNumber = (text: string): number =>
-  /^-?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/.test(text) ? Number(text) : Number.NaN
+  // Adding zero turns -0 into 0, which is how it would be formatted.
+  /^-?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/.test(text) ? Number(text) + 0 : Number.NaN
 
 /** Parses a number with a unit, such as `5m`, and converts it to the smallest unit. Returns NaN for invalid text. */
 const parseQuantity = (text: string, units: readonly Unit[]): number => {
