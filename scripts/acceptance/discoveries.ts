@@ -1,6 +1,7 @@
 /** Runs the commands on the pages in docs/discoveries/, and expects the bugs that the pages describe. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { ViolationCount } from '../../results/sequential-test.ts'
 import type { Check } from './part.ts'
 import { countRunsToShow, runUntilShown } from './schism.ts'
 import { digest, root } from './sources.ts'
@@ -9,7 +10,7 @@ interface Expectation {
   /** Matches `type: summary` of the anomaly. */
   readonly shows: RegExp
   /** How often the page's command showed the bug, if not always. */
-  readonly rate?: { readonly violations: number; readonly runs: number }
+  readonly rate?: ViolationCount
 }
 
 const expectations: Readonly<Record<string, Expectation>> = {
@@ -80,7 +81,7 @@ export const listDiscoveryChecks = (system: string, sources: readonly string[]):
         const shown = await runUntilShown(context, {
           argv,
           firstSeed: seed,
-          maxRuns: rate === undefined ? runs : countRunsToShow(rate),
+          maxRuns: Math.max(runs, countRunsToShow(rate)),
           isWanted: ({ type, summary }) => shows.test(`${type}: ${summary}`),
         })
         return { passed: shown.seed !== undefined, note: shown.note }

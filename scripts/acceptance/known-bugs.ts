@@ -24,7 +24,7 @@ const replay = async (context: Context, name: string, bug: KnownBug): Promise<Ou
   const { seed, note } = await runUntilShown(context, {
     argv,
     firstSeed: bug.lockstep?.seed ?? 1,
-    maxRuns: recorded === undefined ? 1 : countRunsToShow(recorded.affected),
+    maxRuns: countRunsToShow(recorded?.affected),
     isWanted: ({ type }) => type === bug.anomaly,
   })
   if (seed === undefined || bug.control === undefined) return { passed: seed !== undefined, note }

@@ -1,5 +1,6 @@
 /** Runs schism for a check. */
 import { join } from 'node:path'
+import type { ViolationCount } from '../../results/sequential-test.ts'
 import type { Context } from './part.ts'
 import { root } from './sources.ts'
 
@@ -47,14 +48,14 @@ export const describeRun = ({ outcome, anomalies: [anomaly], reasons }: RunResul
     ? [outcome, ...reasons.slice(0, 1).map(({ message }) => message)].join(': ')
     : `${anomaly.type}: ${anomaly.summary}`
 
-/** The number of runs in which a bug shows with a probability of 99 %, if it showed in `violations` of `runs` before. */
-export const countRunsToShow = ({
-  violations,
-  runs,
-}: {
-  violations: number
-  runs: number
-}): number => Math.max(1, Math.ceil(Math.log(0.01) / Math.log(1 - violations / runs)))
+/**
+ * The number of runs in which a bug shows with a probability of 99 %, if it showed in `violations` of `runs` before. The rate is
+ * estimated by Laplace's rule of succession, because a bug that showed in 2 of 2 runs need not show in every run.
+ */
+export const countRunsToShow = ({ violations, runs }: ViolationCount = ONE_OF_ONE): number =>
+  Math.ceil(Math.log(0.01) / Math.log(1 - (violations + 1) / (runs + 2)))
+
+const ONE_OF_ONE = { violations: 1, runs: 1 }
 
 export interface Search {
   readonly argv: readonly string[]
