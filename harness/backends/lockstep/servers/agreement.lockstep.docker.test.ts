@@ -106,8 +106,9 @@ const summarize = ({ history, stats }: ReturnType<typeof readRun>) => {
   return {
     medianMs: latencies[Math.floor(latencies.length / 2)]!,
     answeredBefore: stats['answered.before'] as number,
-    outageMs: stats['gapMs.after'] as number | undefined,
-    outageDuringMs: stats['gapMs.during'] as number,
+    hasRecovered: stats['gapMs.after'] !== undefined,
+    // A slow restart moves the end of the fault, and with it the border between these two gaps.
+    outageMs: (stats['gapMs.during'] + (stats['gapMs.after'] ?? 0)) as number,
   }
 }
 
@@ -124,8 +125,8 @@ describe.each(LOCKSTEP_SYSTEMS.filter(isSelected))('%s', (system) => {
     // A busy host only slows the containers, and computing takes no virtual time. So the bounds have one side.
     expect(virtual.answeredBefore).toBeGreaterThanOrEqual(real.answeredBefore - 0.05)
     expect(virtual.medianMs).toBeLessThan(2 * real.medianMs + 1)
-    // On a slow host, containers may restart only after the last operation. Then the whole outage is part of the fault.
-    expect(virtual.outageMs).toBeLessThan(2 * (real.outageMs ?? real.outageDuringMs) + 3000)
+    expect(virtual.hasRecovered).toBe(true)
+    expect(virtual.outageMs).toBeLessThan(2 * real.outageMs + 3000)
   })
 
   test('gives the same bytes under any load, but not for another seed', async () => {
