@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs everything that the tests need on Debian: a Docker engine, Chromium, Redis and gcc. Run it as root.
+# Installs everything that the tests need on Debian: a Docker engine, Chromium, Redis, gcc and Go. Run it as root.
 # It installs only the missing packages, so it is safe to run it again.
 set -euo pipefail
 
@@ -14,8 +14,10 @@ missing=()
 command -v redis-server >/dev/null || missing+=(redis-tools)
 # The supervisor of --backend lockstep is built from C, and one of its test programs is C++.
 command -v cc >/dev/null && command -v c++ >/dev/null || missing+=(gcc g++)
+# For the example program in Go. The program on the PATH may be a version manager's shim without a toolchain.
+go version >/dev/null 2>&1 || missing+=(golang-go)
 if ((${#missing[@]} == 0)); then
-  say 'Chromium, Redis and gcc are installed'
+  say 'Chromium, Redis, gcc and Go are installed'
   exit 0
 fi
 

@@ -1,5 +1,5 @@
 /**
- * `npx tsx scripts/screenshots.ts`: takes the documentation's screenshots of the report, in light and dark mode, from
+ * `npx tsx scripts/screenshots.ts [FOLDER]`: takes the documentation's screenshots of the report, in light and dark mode, from
  * recorded runs. Run it again whenever the report changes.
  */
 import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
@@ -28,7 +28,7 @@ const pictures: readonly Picture[] = [
   { name: 'logs', run: 'redis-sentinel-set', address: 'from=9&to=14', section: '#logs' },
 ]
 
-const folder = join(import.meta.dirname, '../docs/report')
+const folder = process.argv[2] ?? join(import.meta.dirname, '../docs/report')
 /** A tall viewport, because charts render only when they are in view. */
 const HIGH = 4000
 /** Larger screenshots would bloat the repository. */

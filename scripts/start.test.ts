@@ -1,19 +1,14 @@
 /** Runs `npm start` in a clone whose build does nothing, and whose `schism` only prints its command. */
 import { once } from 'node:events'
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { makeClone } from './suite/clone.ts'
 
-const clone = mkdtempSync(join(tmpdir(), 'schism-start-'))
-afterAll(() => rmSync(clone, { recursive: true }))
-for (const name of ['start.mjs', 'setup.mjs'])
-  cpSync(join(import.meta.dirname, name), join(clone, 'scripts', name))
-symlinkSync(join(import.meta.dirname, '../dist'), join(clone, 'dist'), 'junction')
-writeFileSync(join(clone, 'package.json'), '{ "scripts": { "build": "exit 0" } }')
+const clone = makeClone('dist')
 mkdirSync(join(clone, 'bin'))
 writeFileSync(join(clone, 'bin/schism.mjs'), `console.log(process.argv.slice(2).join(' '))`)
 

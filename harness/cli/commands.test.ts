@@ -30,12 +30,13 @@ const options = {
 } as const
 const schism = commandIn(options)
 
+const SAMPLE_ID = '20261121T045757-redis-sentinel-set-1-0038'
+
 /** Writes the run and the histories that the examples of `--help` name. */
 const writeSamples = (cwd: string): void => {
   const { run, verdict, history } = sampleRun('set', { seconds: 20 })
-  const id = '20261121T045757-redis-sentinel-set-1-0038'
-  const kept = createRunFolder(join(cwd, 'results', 'runs'), id)
-  writeRun(kept, { ...run, id })
+  const kept = createRunFolder(join(cwd, 'results', 'runs'), SAMPLE_ID)
+  writeRun(kept, { ...run, id: SAMPLE_ID })
   writeVerdict(kept, { ...verdict, input: kept })
   const log = new HistoryLog(join(kept, files.history))
   for (const event of history) log.append(event)
@@ -72,11 +73,11 @@ describe('--json prints a document that matches its schema', () => {
   test.each([
     [
       'test',
-      ['test', 'raft', '--backend', 'sim', '--bug', 'RA3', '--time-limit', '3', '--repeat', '2'],
+      ['test', 'raft', '--backend', 'sim', '--bug', 'RA3', '--time-limit', '1', '--repeat', '2'],
     ],
     ['hunt', ['hunt', 'raft', '--seeds', '1..2', '--time-limit', '2', '--jobs', '1']],
     ['check', ['check', 'history.jsonl', 'history.edn', '--witness']],
-    ['check', ['check', 'results/runs/20261121T045757-redis-sentinel-set-1-0038']],
+    ['check', ['check', `results/runs/${SAMPLE_ID}`]],
     ['convert', ['convert', 'history.edn', '--to', 'jsonl', '--output', 'converted.jsonl']],
     ['runs', ['runs']],
     ['show', ['show', '0038']],
@@ -92,7 +93,7 @@ describe('--json prints a document that matches its schema', () => {
   })
 
   test('for a hunt that finds a violation', async () => {
-    const args = ['--bug', 'RA3', '--shrink', '1s', '--jobs', '1', '--keep', 'findings']
+    const args = '--bug RA4 --time-limit 2 --shrink 1s --jobs 1 --keep findings'.split(' ')
     const { exitCode, stdout } = await schism('hunt', 'raft', ...args, '--json')
     fits('hunt', stdout)
     expect([exitCode, Object.keys(JSON.parse(stdout))]).toEqual([
@@ -108,14 +109,22 @@ describe('--json prints a document that matches its schema', () => {
     fits('merge', (await schism('merge', 'shard', '--output', 'all', '--json')).stdout)
   })
 
-  test('for serve, which also reports a port in use and exits with 0 at Ctrl-C', async () => {
-    const serving = execa('node', [bin, 'serve', '--port', '0', '--json'], options)
+  test('for serve, which can allow changes, reports a port in use and exits with 0 at Ctrl-C', async () => {
+    const args = ['serve', '--port', '0', '--allow-changes', '--json']
+    const serving = execa('node', [bin, ...args], options)
     const line = await new Promise<string>((done) => {
       serving.stdout.once('data', (data: Buffer) => done(String(data)))
     })
     fits('serve', line)
-    expect((await fetch(JSON.parse(line).url, { redirect: 'manual' })).status).toBe(303)
-    const { port } = JSON.parse(line)
+    const { url, port } = JSON.parse(line)
+    const welcome = await fetch(url, { redirect: 'manual' })
+    expect(welcome.status).toBe(303)
+    const cookie = welcome.headers.get('set-cookie')!.split(';')[0]!
+    const checked = await fetch(new URL(`/api/runs/${SAMPLE_ID}/check`, url), {
+      method: 'POST',
+      headers: { cookie, origin: new URL(url).origin },
+    })
+    expect(await checked.json()).toMatchObject({ verdict: { outcome: 'violation' } })
     const second = await schism('serve', '--port', String(port))
     expect([second.exitCode, second.stderr]).toEqual([
       253,
@@ -250,9 +259,7 @@ describe('the CLI', () => {
   })
 
   test('--quiet still prints results', async () => {
-    expect((await schism('runs', '--quiet', '--search', 'redis')).stdout).toBe(
-      '20261121T045757-redis-sentinel-set-1-0038',
-    )
+    expect((await schism('runs', '--quiet', '--search', 'redis')).stdout).toBe(SAMPLE_ID)
     const { stdout } = await schism('show', '20261121T0457', '--quiet')
     expect(stdout).toMatch(/^VIOLATION {2}redis-sentinel lost [^\n]*(\n {11}[^\n]*)?$/)
     expect((await schism('check', 'history.jsonl', '--quiet')).stdout).toMatch(/^VALID[^\n]*$/)

@@ -1,4 +1,4 @@
-/** For tests of example programs in other languages. Their toolchains are large, so CI does not install them. */
+/** For tests of example programs in other languages. Their toolchains are large, so CI installs only Go. */
 import { execa } from 'execa'
 import type { TestContext } from 'vitest'
 

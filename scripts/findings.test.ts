@@ -1,0 +1,17 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { expect, test } from 'vitest'
+import { makeClone } from './suite/clone.ts'
+
+test('the script saves the finding of a bug and the record of a correct build, and skips them the next time', async () => {
+  const clone = makeClone('bin')
+  const words = '--budget 10m --shrink 1ms --seeds 1..1 --jobs 1 raft:RA4 outbox:none'.split(' ')
+  const run = () => execa('node', ['scripts/findings.mjs', ...words], { cwd: clone })
+  expect((await run()).stdout).toMatch(/^raft RA4: \d+ runs.*\noutbox none: 1 runs, 0 violations/)
+  const findings = join(clone, 'corpus/findings')
+  expect(existsSync(join(findings, 'raft/RA4/plan.json'))).toBe(true)
+  const correct = JSON.parse(readFileSync(join(findings, 'outbox/correct.json'), 'utf8'))
+  expect(correct).toMatchObject({ runs: 1, violations: 0 })
+  expect((await run()).stdout).toBe('')
+})
