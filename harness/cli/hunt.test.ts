@@ -58,7 +58,7 @@ describe('a hunt', () => {
 
   test('has the same coverage with two threads as with one', async () => {
     const hunt = async (jobs: string) => {
-      const asked = ['--seeds', '1..12', '--time-limit', '2', '--all', '--json', '--jobs', jobs]
+      const asked = ['--seeds', '1..12', '--time-limit', '1', '--all', '--json', '--jobs', jobs]
       return JSON.parse((await schism('hunt', 'raft', ...asked)).stdout).trials
     }
     const [one, two] = await Promise.all([hunt('1'), hunt('2')])

@@ -100,7 +100,7 @@ test('ci writes no secret to its files, whether the secret comes from a variable
 test('a hunt, its child processes and its finding show no secret, and neither does serve', async () => {
   const words =
     `hunt ./store.mjs --backend sim -o mode=lose-writes -o password=${SECRET} --faults none --time-limit 1 ` +
-    `--jobs 1 --keep results/findings`
+    `--rate 20 --shrink 1s --jobs 1 --keep results/findings`
   const { exitCode, stdout, stderr } = await startSchism(words.split(' '), { cwd }).child
   expect(exitCode, stderr).toBe(1)
   expect(stderr).toContain('\\u001b[2J connecting with ***')

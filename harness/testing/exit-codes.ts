@@ -55,10 +55,10 @@ const listParameters = ({ parameters }: Scenario) =>
   Object.entries({
     nodes: '1',
     concurrency: '2',
-    rate: '100',
+    rate: '50',
     'time-limit': '1',
     'operation-timeout': '1',
-    'recovery-timeout': '5',
+    'recovery-timeout': '2',
     ...parameters,
   })
 
@@ -111,7 +111,7 @@ const finding: Scenario = { ...scenarios.violation!, mode: '@mode' }
 const describeSearch = (scenario: Scenario): readonly string[] =>
   scenario.isInterrupted
     ? describeRun({ ...scenario, parameters: {} })
-    : [...describeRun(scenario), '--runs=2', '--shrink=1s']
+    : [...describeRun(scenario), '--runs=2', '--shrink=1ms']
 
 const commands: Readonly<Record<string, (scenario: Scenario) => Promise<readonly string[]>>> = {
   test: async (scenario) => ['test', ...describeRun(scenario)],

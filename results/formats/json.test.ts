@@ -47,15 +47,16 @@ describe("elle-cli's JSON", () => {
   })
 
   test('is read correctly across chunk boundaries', () => {
-    const many = Array.from({ length: 20_000 }, (_, at) => ({
+    // The file ends in its third chunk.
+    const many = Array.from({ length: 10_000 }, (_, at) => ({
       type: at % 2 === 0 ? 'invoke' : 'ok',
       process: at >> 1,
       f: 'add',
       value: `${'é'.repeat(200)}]}"${at}`,
     }))
     const { history } = read(JSON.stringify(many))
-    expect(history.length).toBe(20_000)
-    expect(history.event(19_999).value).toBe(many[19_999]!.value)
+    expect(history.length).toBe(10_000)
+    expect(history.event(9999).value).toBe(many[9999]!.value)
   })
 
   const whole = '{"type":"invoke","process":0,"f":"read","value":null}'

@@ -70,7 +70,7 @@ const memoryLimit = (maxBytes: number): Limits => ({
 })
 
 /**
- * Runs a check, and returns the peak memory that it reports and the peak that it really uses. Both are sampled whenever the
+ * Runs a check, and returns the peak memory that it reports and an upper bound of its real peak. Both are sampled whenever the
  * check polls its limits.
  */
 const measurePeakMemory = (
@@ -80,11 +80,13 @@ const measurePeakMemory = (
   collectGarbage()
   const before = process.memoryUsage().arrayBuffers
   let [reported, used] = [0, 0]
+  const measure = (): number => process.memoryUsage().arrayBuffers - before
   check(history, {
     exceeded: (bytes) => {
-      collectGarbage()
       reported = Math.max(reported, bytes)
-      used = Math.max(used, process.memoryUsage().arrayBuffers - before)
+      // A collection is slow, and matters only if the check may have exceeded what it has reported so far.
+      if (measure() > Math.max(used, reported * (1 + MAX_UNREPORTED_FRACTION))) collectGarbage()
+      used = Math.max(used, measure())
       return undefined
     },
   })

@@ -5,9 +5,12 @@ import { measureRunSize } from './size.ts'
 import type { Violation } from './violation.ts'
 
 const hunt = huntFactory('raft', 3)({ bug: 'RA3' }, { workload: 'register' })
+/** The tests share the runs, by seed. */
+const simulated: Awaited<ReturnType<typeof simulateSeed>>[] = []
 const findFrom = async (from: number): Promise<Violation> => {
   for (let seed = from; ; seed++) {
-    const violation = (await simulateSeed(hunt, seed)).findViolation('stale-read')
+    simulated[seed] ??= await simulateSeed(hunt, seed)
+    const violation = simulated[seed]!.findViolation('stale-read')
     if (violation !== undefined) return violation
   }
 }
