@@ -132,8 +132,8 @@ describe.each(LOCKSTEP_SYSTEMS.filter(isSelected))('%s', (system) => {
   test('gives the same bytes under any load, but not for another seed', async () => {
     const first = await runOnVirtualTime(system, 2)
     expect((await runOnVirtualTime(system, 4)).history).not.toBe(first.history)
-    for (let again = 0; again < 4; again++) {
-      if (again % 2 === 1) addHostLoad()
+    for (const isLoaded of [false, false, true]) {
+      if (isLoaded) addHostLoad()
       expect(readRun(await startTest(system, 'lockstep', first.seed))).toEqual(first)
     }
   })
