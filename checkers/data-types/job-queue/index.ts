@@ -3,11 +3,12 @@
  * the journal of what the workers did. `safety.ts` explains why a job may run twice.
  *
  * - `lost`: an accepted job never succeeded, and the library no longer has it, or calls it completed.
- * - `unfinished`: a job is still pending a grace period after the last fault and after the last success of any job.
+ * - `unfinished`: a job is still pending a grace period after it could have run, and after the last success of any job.
  * - `failed`: the library gave up on a job that it should have completed or retried.
- * - `phantom`: a job ran that nobody had added, or that was rejected. `dropped`: a job was rejected without a reason.
- * - `ran-after-completion`, `ran-after-removal`, `changed-outcome`: a final state was not final.
- * - `concurrent-runs`: a job ran twice at once under valid claims.
+ * - `phantom`: a job ran that nobody had added, or whose add failed. `dropped`: a job was rejected without a reason.
+ * - `ran-after-completion`, `ran-after-removal`, `ran-after-cancellation`, `changed-outcome`: a final state was not final.
+ * - `ran-early`: a job started before its delay had passed.
+ * - `concurrent-runs`: a job ran twice at once under valid claims. `claimed-twice`: its attempts began in the wrong order.
  * - `over-limit`, `out-of-order`, `not-unique`: the group broke its rule.
  *
  * O(jobs² + runs²) for each group.
@@ -15,6 +16,7 @@
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
+import { findClockShiftMs } from '../../shared/clock-shift.ts'
 import { readEpisodes } from '../../shared/fault-events.ts'
 import { graceOption } from '../../shared/lifetime.ts'
 import { defineRuleChecker, type RuleContext } from '../../shared/rules.ts'
@@ -43,6 +45,7 @@ interface Surroundings {
   readonly graceMs: number
   readonly lastSuccessMs: number
   readonly trustsClocks: boolean
+  readonly clockShiftMs: number
   readonly stats: { jobs: number; runs: number; protectedRuns: number; knownCompletions: number }
   /** For each mode: whether a group could have broken its rule. */
   readonly contendedByMode: Map<string, boolean>
@@ -53,7 +56,7 @@ const judgeGroup = (
   context: RuleContext<JobQueueCall>,
   around: Surroundings,
 ): string | undefined => {
-  const { graceMs, lastSuccessMs, trustsClocks, stats, contendedByMode } = around
+  const { graceMs, lastSuccessMs, trustsClocks, clockShiftMs, stats, contendedByMode } = around
   const updates = context.updates.filter(({ outcome }) => outcome === 'ok')
   const read = context.reads.at(-1)
   // An add that timed out may have created a job.
@@ -61,7 +64,7 @@ const judgeGroup = (
   if (read === undefined) return mayHaveJobs ? 'no read shows how its jobs ended' : undefined
   const report = read.value
   context.meter.step()
-  const jobs = readJobs(report.effects)
+  const jobs = readJobs(report, context.updates)
   const flag: Group['flag'] = (type, summary, ...involved) => {
     const proof = context.updates.filter(({ value }) => involved.some(({ id }) => id === value.job))
     context.report(type, `in the mode ${report.mode}, ${summary}`, ...proof, read)
@@ -78,7 +81,10 @@ const judgeGroup = (
     outcomes.some(({ value }) => value.attempt !== undefined),
   ).length
   const isAfter = (ms: number) => updates.every((update) => context.isOverdue(update, read, ms))
-  const isOverdue = updates.length > 0 && isAfter(graceMs) && report.ms - lastSuccessMs >= graceMs
+  // A correct library holds a job back for its delay, for the lease of a dead worker, and until a shifted clock says that it is due.
+  const heldMs = Math.max(0, ...jobs.map((job) => job.maxDelayMs)) + report.leaseMs + clockShiftMs
+  const isOverdue =
+    updates.length > 0 && isAfter(heldMs + graceMs) && report.ms - lastSuccessMs >= graceMs
   const open = listOwedJobs(report, jobs)
   for (const job of open) {
     const state = report.states[job.id]
@@ -101,8 +107,11 @@ const judgeGroup = (
   if (unseen !== undefined) return `the last read lacks ${context.name(unseen)}`
   const [job] = open
   if (job === undefined) return undefined
-  const advice = report.states[job.id] === 'pending' ? '; lower the rate, or raise grace-ms' : ''
-  return `no read shows how job ${job.id} ended${advice}`
+  const unended = `no read shows how job ${job.id} ended`
+  if (report.states[job.id] !== 'pending' && report.rules.merges === undefined) return unended
+  return heldMs > graceMs
+    ? `${unended}; delays, leases and clock faults may hold it back for ${Math.ceil(heldMs / 1000)} s, so raise grace-ms to that`
+    : `${unended}; lower the rate, or raise grace-ms`
 }
 
 export const createJobQueueChecker =
@@ -112,7 +121,8 @@ export const createJobQueueChecker =
     const stats = { jobs: 0, runs: 0, protectedRuns: 0, knownCompletions: 0 }
     const contendedByMode = new Map<string, boolean>()
     const lastSuccessMs = findLastSuccessMs(history)
-    const around = { graceMs, lastSuccessMs, trustsClocks, stats, contendedByMode }
+    const clockShiftMs = findClockShiftMs(history)
+    const around = { graceMs, lastSuccessMs, trustsClocks, clockShiftMs, stats, contendedByMode }
     const check = defineRuleChecker<JobQueueCall>('job-queue', shapes, (group) =>
       judgeGroup(group, around),
     )
@@ -123,7 +133,7 @@ export const createJobQueueChecker =
       ...(idleModes.length > 0 ? [idle] : []),
       ...(trustsClocks
         ? []
-        : ['overlaps and order were not judged, because clock faults can expire claims']),
+        : ['overlaps, order and delays were not judged, because clock faults can expire claims']),
       ...(stats.runs > 0 && stats.knownCompletions === 0
         ? [
             'runs after a completion were not judged, because the library never said which attempt completed a job',
@@ -135,7 +145,7 @@ export const createJobQueueChecker =
     const vacuous = (reason: string) =>
       ({ valid: 'unknown', code: 'vacuous', reason, ...common }) as const
     if ((trustsClocks ? stats.protectedRuns : stats.runs) === 0)
-      return vacuous('no job started within a lease of its add')
+      return vacuous('no job started within a lease after it was due')
     return idleModes.length === contendedByMode.size ? vacuous(idle) : { ...verdict, ...common }
   }
 

@@ -326,3 +326,147 @@ describe('edge cases', () => {
     })
   })
 })
+
+describe('what the clients asked for', () => {
+  const states = { 1: 'gone', 2: 'gone', 3: 'gone' } as const
+  type Call = readonly [f: string, type: 'ok' | 'fail' | 'info', value: object]
+
+  /** Judges a journal with these calls. Only the jobs of successful adds are recorded as accepted. */
+  const judgeCalls = (
+    calls: readonly Call[],
+    text: string,
+    more: Partial<JobReport> = {},
+    faults: readonly EventInput[] = [],
+  ): string => {
+    const report = write(text, { states, ...more })
+    const isAnswered = (job: number) =>
+      !calls.some(([f, type, value]) => f === 'add' && type !== 'ok' && Object(value).job === job)
+    const effects = report.effects.filter(
+      ({ type, value }) => type !== 'accepted' || isAnswered(value.job),
+    )
+    const events = calls.flatMap(([f, type, value], nth) =>
+      (['invoke', type] as const).map((type) => ({
+        process: nth + 1,
+        type,
+        f,
+        key: 0,
+        time: 0,
+        value,
+      })),
+    )
+    const verdict = check([...faults, ...events, ...toEvents({ ...report, effects }, 9).slice(-2)])
+    return verdict.valid === false ? typesOf(verdict).join() : String(verdict.valid)
+  }
+  const add = (job: number, type: Call[1] = 'ok', delayMs = 0): Call => [
+    'add',
+    type,
+    { job, delayMs },
+  ]
+
+  test.each([
+    ['fail', 'phantom'],
+    ['info', 'true'],
+  ] as const)('a job that runs after an add with the outcome %s is %s', (type, expected) => {
+    expect(judgeCalls([add(1, type)], 'add 1, start 1, end 1')).toBe(expected)
+  })
+
+  test.each([
+    ['fail', '', 'dropped'],
+    ['info', '', 'dropped'],
+    ['info', ', start 1, end 1', 'true'],
+  ] as const)('a duplicate of an add with the outcome %s%s is %s', (type, rest, expected) => {
+    const text = `add 1, add 2, duplicate 2${rest}`
+    const verdict = judgeCalls([add(1, type), add(2, 'fail')], text, { rules: { unique: true } })
+    expect(verdict.replace('unknown', 'true')).toBe(expected)
+  })
+
+  test('a start proves that a job was accepted, also for a unique key and for the order', () => {
+    const calls = [add(1, 'info'), add(2)]
+    const text = 'add 1, start 1, add 2, start 2, end 1, end 2'
+    expect(judgeCalls(calls, text, { rules: { unique: true } })).toBe('not-unique')
+    expect(judgeCalls(calls, text, { rules: { ordered: true } })).toBe('out-of-order')
+  })
+
+  test('jobs whose adds overlap may run in either order, but not in both', () => {
+    const judgeRuns = (runs: string) =>
+      judgeCalls([add(1, 'info'), add(2, 'info')], `add 1, add 2, ${runs}`, {
+        rules: { ordered: true },
+      })
+    expect(judgeRuns('start 2, end 2, start 1, end 1')).not.toBe('out-of-order')
+    expect(judgeRuns('start 1, start 2, end 2, start 1, end 1')).toBe('out-of-order')
+  })
+
+  test.each([
+    [500, [], 'true'],
+    [480, [], 'ran-early'],
+    [0, [['promote', 'ok', { job: 1 }]], 'true'],
+    [0, [['promote', 'info', { job: 1 }]], 'true'],
+    [0, [['promote', 'fail', { job: 1 }]], 'ran-early'],
+    [0, [['promote', 'ok', { job: 2 }]], 'ran-early'],
+  ] as const)(
+    'a job with a delay of 500 ms that starts after %i ms, with %j, is %s',
+    (ms, more, expected) => {
+      expect(judgeCalls([add(1, 'ok', 500), ...more], `add 1, wait ${ms}, start 1, end 1`)).toBe(
+        expected,
+      )
+    },
+  )
+
+  test('a later run under a valid claim shows that a job had not finished', () => {
+    const judgeAfter = (ms: number, rules: JobRules) =>
+      judgeCalls(
+        [add(1), add(2)],
+        `add 1, start 1, end 1, add 2, start 2, end 2, wait ${ms}, start 1, end 1`,
+        { rules },
+      )
+    expect(judgeAfter(0, { ordered: true })).toBe('out-of-order')
+    expect(judgeAfter(0, { unique: true })).toBe('not-unique')
+    expect(judgeAfter(100, { ordered: true, unique: true })).toBe('unknown')
+  })
+
+  test.each([
+    [0, 'claimed-twice'],
+    [100, 'true'],
+  ])('a first attempt that starts %i ms after the second is %s', (ms, expected) => {
+    const report = write(`add 1, start 1, end 1, wait ${ms}, start 1, end 1`, { states })
+    const effects = report.effects.map((one) =>
+      one.type === 'start' ? { ...one, value: { job: 1, attempt: 3 - one.value.attempt } } : one,
+    )
+    expect(judge({ ...report, effects })).toBe(expected)
+  })
+
+  test('a job that is removed before it is due must not run', () => {
+    const text = 'add 1, cancel 1, removed 1, wait 500, start 1, end 1'
+    expect(judgeCalls([add(1, 'ok', 500)], text)).toBe('ran-after-removal')
+  })
+
+  test.each([
+    ['start 1, cancel 1, cancelled 1, end 1, start 1', 'ran-after-cancellation'],
+    ['start 1, end 1, cancel 1, cancelled 1, start 1', 'true'],
+    ['start 1, wait 100, cancel 1, cancelled 1, end 1, start 1', 'true'],
+  ])('a cancelled job with "%s" is %s', (text, expected) => {
+    expect(judgeCalls([add(1)], `add 1, ${text}`)).toBe(expected)
+  })
+
+  test('a pending job is not overdue during its delay, a lease or a shift of the clock', () => {
+    const jump = (ms: number): readonly EventInput[] =>
+      (['inject', 'injected', 'heal', 'healed'] as const).map((phase, nth) => ({
+        process: 'nemesis',
+        type: nth % 2 === 0 ? 'invoke' : 'ok',
+        f: 'clock-jump',
+        time: 0,
+        value: { phase, episode: 0, planned: { ms } },
+      }))
+    const judgeStuck = (delayMs: number, leaseMs: number, faults: readonly EventInput[] = []) =>
+      judgeCalls(
+        [add(1, 'ok', delayMs)],
+        'add 1, wait 9000',
+        { leaseMs, states: { 1: 'pending' } },
+        faults,
+      )
+    expect(judgeStuck(1000, 1000, jump(1000))).toBe('unfinished')
+    expect(judgeStuck(5000, 100)).toBe('unknown')
+    expect(judgeStuck(0, 5000)).toBe('unknown')
+    expect([5000, -5000].map((ms) => judgeStuck(0, 100, jump(ms)))).toEqual(['unknown', 'unknown'])
+  })
+})

@@ -1,5 +1,6 @@
 /** Sorts the effects of one group by job, and finds the jobs that still owe a run. */
-import type { JobEffect, JobReport } from './calls.ts'
+import type { KeyOperation } from '../../shared/rules.ts'
+import type { JobEffect, JobOrder, JobReport } from './calls.ts'
 
 type EffectOf<T> = JobEffect & { readonly type: T }
 
@@ -12,6 +13,12 @@ export interface Run {
 
 export interface Job {
   readonly id: number
+  /** Whether the client was told that the add has certainly failed. */
+  readonly isRefused: boolean
+  /** The time after `add` for which the job must not start. */
+  readonly minDelayMs: number
+  /** The time after `add` for which the library may hold the job back. */
+  readonly maxDelayMs: number
   add?: JobEffect
   accepted?: JobEffect
   duplicate?: JobEffect
@@ -23,11 +30,28 @@ export interface Job {
   readonly outcomes: EffectOf<'state'>[]
 }
 
-export const readJobs = (effects: readonly JobEffect[]): readonly Job[] => {
+type JobCall = KeyOperation<Pick<JobOrder, 'job'> & Partial<JobOrder>>
+
+const readCalls = (id: number, { rules }: JobReport, all: readonly JobCall[]) => {
+  const calls = all.filter(({ value }) => value.job === id)
+  const adds = calls.filter(({ f }) => f === 'add')
+  const delays = adds.map(({ value }) => value.delayMs ?? 0)
+  const mayBePromoted = calls.some(({ f, outcome }) => f === 'promote' && outcome !== 'fail')
+  // Workers add the jobs of an ordered group without a delay, and a merged job may take the place of an earlier one.
+  const mayStartAtOnce = adds.length === 0 || mayBePromoted || rules.ordered || rules.merges
+  return {
+    isRefused: adds.length > 0 && adds.every(({ outcome }) => outcome === 'fail'),
+    minDelayMs: mayStartAtOnce ? 0 : Math.min(...delays),
+    maxDelayMs: Math.max(0, ...delays),
+  }
+}
+
+/** @param calls the clients' operations on the group, except reads */
+export const readJobs = (report: JobReport, calls: readonly JobCall[] = []): readonly Job[] => {
   const jobs = new Map<number, Job>()
-  for (const effect of effects) {
+  for (const effect of report.effects) {
     const id = effect.value.job
-    const job = jobs.get(id) ?? { id, runs: [], outcomes: [] }
+    const job = jobs.get(id) ?? { id, ...readCalls(id, report, calls), runs: [], outcomes: [] }
     jobs.set(id, job)
     if (effect.type === 'start') job.runs.push({ job, start: effect })
     else if (effect.type === 'state') job.outcomes.push(effect)
@@ -44,6 +68,10 @@ export const readJobs = (effects: readonly JobEffect[]): readonly Job[] => {
 /** Whether both effects exist, and `a` was recorded first. */
 export const isBefore = (a: JobEffect | undefined, b: JobEffect | undefined): boolean =>
   a !== undefined && b !== undefined && a.seq < b.seq
+
+/** The first effect that proves that the library has the job. A start proves it even if the answer to the add was lost. */
+export const findAcceptance = ({ accepted, runs: [run] }: Job): JobEffect | undefined =>
+  isBefore(accepted, run?.start) ? accepted : (run?.start ?? accepted)
 
 /** The jobs whose work the library has taken on but not finished, or whose state the report leaves open. */
 export const listOwedJobs = (
@@ -66,6 +94,6 @@ export const listOwedJobs = (
 
 /** Whether a further read could still change the verdict on this group. */
 export const isGroupSettled = (report: JobReport): boolean =>
-  listOwedJobs(report, readJobs(report.effects)).every(
+  listOwedJobs(report, readJobs(report)).every(
     ({ id }) => report.rules.merges === undefined && (report.states[id] ?? 'pending') !== 'pending',
   )

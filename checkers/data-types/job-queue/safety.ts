@@ -3,10 +3,10 @@
  *
  * A library may run a job again once its claim has expired, and a paused worker may begin or continue a run long after that.
  * Runs may therefore overlap, and start after the job has completed. But no claim on a job can expire earlier than one lease
- * after its add began. Until then the job is *protected*, and the rules about overlapping runs apply in full.
+ * after it was due. Until then the job is *protected*, and the rules about overlapping runs apply in full.
  */
 import type { JobEffect, JobReport } from './calls.ts'
-import { isBefore, type Job, type Run } from './jobs.ts'
+import { findAcceptance, isBefore, type Job, type Run } from './jobs.ts'
 
 export interface Group {
   readonly report: JobReport
@@ -16,24 +16,75 @@ export interface Group {
   flag(type: string, summary: string, ...jobs: readonly Job[]): void
 }
 
+/** Libraries measure a delay on a wall clock, and round it. The journal has a monotonic clock. */
+const CLOCK_ERROR_MS = 10
+
 const describeStart = ({ job, start }: Run): string =>
   `attempt ${start.value.attempt} of job ${job.id} started on ${start.by} (effect ${start.seq})`
 
 /** Whether no claim on the job can have expired before the effect. */
 export const isProtected = (
   { report, trustsClocks }: Group,
-  { add }: Job,
+  { add, minDelayMs }: Job,
   { ms }: JobEffect,
-): boolean => trustsClocks && add !== undefined && ms < add.ms + report.leaseMs
+): boolean => trustsClocks && add !== undefined && ms < add.ms + minDelayMs + report.leaseMs
+
+const checkDelay = ({ trustsClocks, flag }: Group, run: Run): void => {
+  const { add, minDelayMs } = run.job
+  if (!trustsClocks || add === undefined || minDelayMs === 0) return
+  const waitedMs = Math.round(run.start.ms - add.ms)
+  if (waitedMs < minDelayMs - CLOCK_ERROR_MS)
+    flag(
+      'ran-early',
+      `${describeStart(run)} ${waitedMs} ms after its add, although it had a delay of ${minDelayMs} ms`,
+      run.job,
+    )
+}
+
+/** If an attempt starts after a later one, the library gave out the later claim while the earlier one was still in use. */
+const checkAttemptOrder = (group: Group, run: Run): void => {
+  const { job, start } = run
+  const later = job.runs.find(
+    (other) => isBefore(other.start, start) && other.start.value.attempt > start.value.attempt,
+  )
+  // A library may count the attempts of merged jobs together.
+  if (later && !job.cancel && !group.report.rules.merges && isProtected(group, job, start))
+    group.flag(
+      'claimed-twice',
+      `${describeStart(run)} after attempt ${later.start.value.attempt}, and no claim can have expired`,
+      job,
+    )
+}
+
+/** A cancelled job may finish its run, or begin the run of an earlier claim. But the library must not claim it again. */
+const checkCancellation = (group: Group, run: Run): void => {
+  const { job, start } = run
+  const cancelled = job.outcomes.find(({ value }) => value.state === 'cancelled')
+  // While the claim of an earlier attempt is valid, the next claim must follow the end of that attempt.
+  const isNewClaim = job.runs.some(
+    (earlier) =>
+      earlier.start.value.attempt < start.value.attempt && isBefore(cancelled, earlier.end),
+  )
+  if (isNewClaim && isProtected(group, job, start))
+    group.flag(
+      'ran-after-cancellation',
+      `${describeStart(run)}, although the job was cancelled before the previous attempt ended (effect ${cancelled!.seq})`,
+      job,
+    )
+}
 
 const checkJob = (group: Group, job: Job): void => {
   const { flag } = group
   for (const run of job.runs) {
     const { start } = run
+    checkDelay(group, run)
+    checkAttemptOrder(group, run)
+    checkCancellation(group, run)
     if (!isBefore(job.add, start))
       flag('phantom', `${describeStart(run)}, but nobody had added it`, job)
     if (job.duplicate)
       flag('phantom', `${describeStart(run)}, but it was rejected as a duplicate`, job)
+    else if (job.isRefused) flag('phantom', `${describeStart(run)}, but its add had failed`, job)
     if (isBefore(job.removed, start) && isProtected(group, job, start))
       flag(
         'ran-after-removal',
@@ -98,36 +149,56 @@ const checkOverlaps = (group: Group): void => {
   }
 }
 
-const checkPair = ({ report: { rules }, trustsClocks, flag }: Group, a: Job, b: Job): void => {
+/** Whether the job may have been finished at the time of the effect. A later run under a valid claim proves that it was not. */
+const mayBeFinished = (group: Group, job: Job, at: JobEffect | undefined): boolean =>
+  isBefore(job.success, at) &&
+  !job.runs.some(({ start }) => isBefore(at, start) && isProtected(group, job, start))
+
+const checkPair = (group: Group, a: Job, b: Job): void => {
+  const { report, trustsClocks, flag } = group
+  const { rules } = report
+  const overtakes = ({ runs: [run] }: Job, other: Job): boolean =>
+    run !== undefined && !mayBeFinished(group, other, run.start)
   if (a.cancel || b.cancel) return
-  const [run] = b.runs
-  if (
-    rules.ordered &&
-    trustsClocks &&
-    run &&
-    isBefore(a.accepted, b.add) &&
-    !isBefore(a.success, run.start)
-  )
-    flag('out-of-order', `${describeStart(run)} before the earlier job ${a.id} had succeeded`, a, b)
+  const [hadA, hadB] = [a, b].map(findAcceptance)
+  if (rules.ordered && trustsClocks && overtakes(b, a)) {
+    const started = describeStart(b.runs[0]!)
+    if (isBefore(hadA, b.add))
+      flag('out-of-order', `${started} before the earlier job ${a.id} had finished`, a, b)
+    // If the adds overlapped, either job may be the earlier one. But they cannot both overtake the other.
+    else if (overtakes(a, b) && isBefore(a.runs[0]!.start, b.runs[0]!.start))
+      flag(
+        'out-of-order',
+        `${started} after job ${a.id} had started, but before it had finished`,
+        a,
+        b,
+      )
+  }
   if (
     rules.unique &&
-    isBefore(a.accepted, b.accepted) &&
-    ![a, b].some(({ success }) => isBefore(success, b.accepted))
+    isBefore(hadA, hadB) &&
+    ![a, b].some((job) => mayBeFinished(group, job, hadB))
   )
     flag(
       'not-unique',
-      `jobs ${a.id} and ${b.id} were both accepted before either had succeeded`,
+      `jobs ${a.id} and ${b.id} were both accepted before either had finished`,
       a,
       b,
     )
 }
 
+/** Whether the library may have had the job. If an add got no answer and left no trace, it either had no effect or was lost. */
+const mayHaveExisted = (job: Job, { states }: JobReport): boolean =>
+  findAcceptance(job) !== undefined ||
+  (!job.isRefused && !job.duplicate && (job.cancel !== undefined || states[job.id] !== 'gone'))
+
 /** A rejected job needs a rival: another job that may have been unfinished during its add. */
 const checkRejection = ({ report, jobs, flag }: Group, job: Job): void => {
-  const isRival = ({ add, duplicate, removed, outcomes }: Job): boolean =>
-    !duplicate &&
-    isBefore(add, job.duplicate) &&
-    ![removed, ...outcomes].some((end) => isBefore(end, job.add))
+  const isRival = (other: Job): boolean =>
+    !other.duplicate &&
+    mayHaveExisted(other, report) &&
+    isBefore(other.add, job.duplicate) &&
+    ![other.removed, ...other.outcomes].some((end) => isBefore(end, job.add))
   if (!report.rules.unique)
     flag('dropped', `job ${job.id} was rejected, although its group allows duplicates`, job)
   else if (!jobs.some(isRival))

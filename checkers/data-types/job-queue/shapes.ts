@@ -1,8 +1,11 @@
 /** Validates the values of a history. A malformed value would switch a rule off or break it, so it makes the verdict unknown. */
-import { type JobEffect, type JobReport, type JobRules, jobStates } from './calls.ts'
+import { type JobEffect, type JobOrder, type JobReport, type JobRules, jobStates } from './calls.ts'
 
 const namesJob = (value: { readonly job?: unknown } | undefined): boolean =>
   Number.isInteger(value?.job)
+
+const isOrder = (order: Partial<JobOrder>): boolean =>
+  namesJob(order) && Number.isFinite(order.delayMs ?? 0)
 
 const isEffect = (effect: JobEffect | null): boolean => {
   if (!effect || ![effect.seq, effect.ms].every(Number.isFinite) || !namesJob(effect.value))
@@ -38,7 +41,7 @@ export const isReport = (report: JobReport): boolean =>
   report.effects.every(isEffect)
 
 export const shapes = {
-  add: ['{job, …}', namesJob],
+  add: ['{job, delayMs, …}', isOrder],
   cancel: ['{job}', namesJob],
   promote: ['{job}', namesJob],
   read: [
