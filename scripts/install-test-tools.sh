@@ -8,6 +8,12 @@ fail() { say "$*" >&2; exit 1; }
 
 bash "$(dirname "$0")/install-docker.sh"
 
+# One test compares schism with docker compose, and is skipped without it. Debian 12 has only the old version 1.
+if ! command -v docker-compose >/dev/null && command -v micromamba >/dev/null && [[ $(id -u) == 0 ]]; then
+  micromamba create -qy -p /opt/docker-compose -c conda-forge docker-compose >/dev/null &&
+    ln -sf /opt/docker-compose/bin/docker-compose /usr/local/bin/ || say 'cannot install docker compose'
+fi
+
 missing=()
 [[ -x /usr/bin/chromium ]] || missing+=(chromium)
 # The package redis-server would also start a server and leave it running.

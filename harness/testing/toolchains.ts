@@ -1,4 +1,4 @@
-/** For tests of example programs in other languages. Their toolchains are large, so CI installs only Go. */
+/** For tests of example programs in other languages, and for comparisons with other tools. CI does not install all of them. */
 import { execa } from 'execa'
 import type { TestContext } from 'vitest'
 

@@ -29,8 +29,8 @@ const integerTag: ScalarTag = {
 
 export type YamlPath = readonly PropertyKey[]
 
-/** A file that expands more aliases than this is rejected as an alias bomb. */
-const MAX_ALIASES = 1000
+/** A file with more values than this, after its aliases are expanded, is rejected as an alias bomb. */
+const MAX_VALUES = 1_000_000
 
 /** The maximum nesting depth. The limit stops the endless recursion of a YAML alias inside its own anchor. */
 const MAX_DEPTH = 32
@@ -64,7 +64,8 @@ export class ComposeDocument {
     }
     try {
       this.cleared = this.removeReset()
-      this.value = this.document.toJS({ maxAliasCount: MAX_ALIASES })
+      // Aliases share their values until `interpolated` copies and counts them. The parser's own limit rejects real files.
+      this.value = this.document.toJS({ maxAliasCount: -1 })
     } catch (error) {
       throw new UsageError(`${file}: ${messageOf(error)}`)
     }
@@ -72,7 +73,13 @@ export class ComposeDocument {
 
   /** Returns the data with variables interpolated. @throws UsageError with the position of an invalid expression */
   interpolated(variables: VariableLookup): unknown {
+    let count = 0
     const fill = (value: unknown, path: YamlPath): unknown => {
+      if (++count > MAX_VALUES)
+        throw this.errorAt(
+          path.slice(0, 1),
+          `its aliases expand to more than ${MAX_VALUES} values: expected fewer`,
+        )
       if (typeof value === 'string') {
         try {
           return interpolate(value, variables)

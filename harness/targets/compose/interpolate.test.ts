@@ -1,6 +1,7 @@
 import { execa } from 'execa'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { requireToolchain } from '../../testing/toolchains.ts'
 import { interpolate } from './interpolate.ts'
 
 const variables: Readonly<Record<string, string>> = { A: 'a', EMPTY: '', PORT: '6379' }
@@ -11,28 +12,37 @@ const filled = (text: string): string =>
 /** The cases use % for $, so that they do not look like template literals. */
 const dollars = (text: string): string => text.replaceAll('%', '$')
 
+const expansions = [
+  ['no variable', 'no variable'],
+  ['%A and %{A}', 'a and a'],
+  ['%%A and %%{A}', '%A and %{A}'],
+  ['%{NONE:-default}', 'default'],
+  ['%{EMPTY:-default}', 'default'],
+  ['%{EMPTY-default}', ''],
+  ['%{A:-default}', 'a'],
+  ['%{NONE:-%{PORT}}:6379', '6379:6379'],
+  ['%{NONE:-%{ALSO_NONE:-%{A}}b}', 'ab'],
+  ['%{A:+other}', 'other'],
+  ['%{EMPTY:+other}', ''],
+  ['%{EMPTY+other}', 'other'],
+  ['%{NONE+other}', ''],
+  ['%{A?needed}', 'a'],
+  ['%{A:-%{NONE:?needed}}', 'a'],
+  ['%{NONE:+%{NONE:?needed}}', ''],
+  ['%{NONE:-}', ''],
+  ['%{NONE:-a:b-c}', 'a:b-c'],
+  ['echo "{}"', 'echo "{}"'],
+  ['costs 5%', 'costs 5%'],
+  ['%(date) %1 %-', '%(date) %1 %-'],
+  ['%{NONE:-node{1...4}/disk{0...3}}', 'node{1...4}/disk{0...3}'],
+  ['%{A:-node{1...4}/disk{0...3}}!', 'a!'],
+  ['%{NONE:-{"a":{"b":%{PORT}}}} {%A}', '{"a":{"b":6379}} {a}'],
+  ['%{NONE:-a{b}', 'a{b'],
+  ['%{NONE:-a}b}', 'ab}'],
+] as const
+
 describe('variables of a compose file', () => {
-  test.each([
-    ['no variable', 'no variable'],
-    ['%A and %{A}', 'a and a'],
-    ['%%A and %%{A}', '%A and %{A}'],
-    ['%{NONE:-default}', 'default'],
-    ['%{EMPTY:-default}', 'default'],
-    ['%{EMPTY-default}', ''],
-    ['%{A:-default}', 'a'],
-    ['%{NONE:-%{PORT}}:6379', '6379:6379'],
-    ['%{NONE:-%{ALSO_NONE:-%{A}}b}', 'ab'],
-    ['%{A:+other}', 'other'],
-    ['%{EMPTY:+other}', ''],
-    ['%{EMPTY+other}', 'other'],
-    ['%{NONE+other}', ''],
-    ['%{A?needed}', 'a'],
-    ['%{A:-%{NONE:?needed}}', 'a'],
-    ['%{NONE:+%{NONE:?needed}}', ''],
-    ['%{NONE:-}', ''],
-    ['%{NONE:-a:b-c}', 'a:b-c'],
-    ['echo "{}"', 'echo "{}"'],
-  ])('%s expands to %s', (text, value) => {
+  test.each(expansions)('%s expands to %s', (text, value) => {
     expect(filled(dollars(text))).toBe(dollars(value))
   })
 
@@ -43,7 +53,6 @@ describe('variables of a compose file', () => {
     ['%{A:-b', /\$\{A is not closed/],
     ['%{A.b}', /unexpected "\.b" in \$\{A\}/],
     ['%{}', /expected \$\{NAME\} or \$\$ at/],
-    ['costs 5%', /expected \$\{NAME\} or \$\$ at "\$"/],
   ])('%s is refused', (text, message) => {
     expect(() => filled(dollars(text))).toThrow(message)
   })
@@ -56,6 +65,20 @@ describe('variables of a compose file', () => {
     })
     expect(value).toBe('  a 3')
     expect(unset).toEqual(['NONE', 'ALSO'])
+  })
+
+  test('the examples expand as they do in docker compose', async (context) => {
+    await requireToolchain(context, 'docker-compose config --help | grep -- --format')
+    // Compose warns about a needed variable even if it is in an unused default.
+    const texts = expansions.map(([text]) => dollars(text)).filter((text) => !text.includes(':?'))
+    const input = JSON.stringify({ name: 'a', services: { a: { image: 'a', command: texts } } })
+    const { stdout } = await execa('docker-compose', ['-f', '-', 'config', '--format', 'json'], {
+      input,
+      env: variables,
+    })
+    // Its output is a compose file again, in which each `$` is doubled.
+    const { command } = JSON.parse(stdout.replaceAll('$$', '$')).services.a
+    expect(texts.map(filled)).toEqual(command)
   })
 
   test('random expressions expand as they do in bash', async () => {

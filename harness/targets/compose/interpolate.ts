@@ -1,14 +1,13 @@
 /**
  * Fills in variables as the Compose specification says: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME-default}`,
  * `${NAME:?message}`, `${NAME?message}`, `${NAME:+other}`, `${NAME+other}`, also nested, and `$$` for a dollar.
+ * Where the specification is silent, it follows `docker compose`: a `$` that starts no variable stays, and a default may have braces.
  */
 
 export interface VariableLookup {
   readonly value: (name: string) => string | undefined
   /** Called for each unset variable without a default. Such a variable expands to the empty string. */
   readonly unset: (name: string) => void
-  /** Keeps a `$` that starts no variable. By default, that is an error. */
-  readonly dollar?: 'kept'
 }
 
 /** Expands the variables in `text`. @throws Error for an invalid expression or a missing required variable */
@@ -29,9 +28,13 @@ const expand = (
 ): readonly [value: string, end: number] => {
   let value = ''
   let at = from
+  let openBraces = 0
   while (at < text.length) {
     const sign = text[at]!
-    if (sign === '}' && within === 'braces') return [value, at]
+    if (sign === '{') openBraces++
+    // The last `}` of the text closes the variable even if a `{` is still open.
+    if (sign === '}' && within === 'braces' && (openBraces-- === 0 || !text.includes('}', at + 1)))
+      return [value, at]
     if (sign !== '$') {
       value += sign
       at++
@@ -54,8 +57,7 @@ const variable = (
   const [plain, bare] = /^\$([A-Za-z_]\w*)/.exec(rest) ?? []
   if (bare !== undefined) return [plainValue(bare, variables), at + plain!.length]
   const [head, name, sign = ''] = /^\$\{([A-Za-z_]\w*)(:?[-?+])?/.exec(rest) ?? []
-  if (name === undefined && variables.dollar === 'kept' && !rest.startsWith('${'))
-    return ['$', at + 1]
+  if (name === undefined && !rest.startsWith('${')) return ['$', at + 1]
   if (name === undefined)
     throw new Error(`${JSON.stringify(text)}: expected \${NAME} or $$ at ${JSON.stringify(rest)}`)
   // As in a shell, the text after an operator such as `:-` may cause an error or a warning only if the text is used.
