@@ -68,6 +68,22 @@ test('a complete record with a wrong field is reported once, and does not hide l
   ])
 })
 
+test.each(['Infinity', '-Infinity', 'NaN', 'nan', '-inf'])(
+  'a failure counts although its details have %s, which is not JSON',
+  async (number) => {
+    const line = record('a "nan" lag', 'always', 'hit', { lag: 7 }).replace('7', number)
+    expect((await read('numbers', line)).seen).toMatchObject([
+      { message: 'a "nan" lag', details: `{"lag":"${number}"}` },
+    ])
+  },
+)
+
+test('a record that is not JSON is reported as unread, unless a kill may have torn it', async () => {
+  const broken = record('bad', 'always', 'hit').slice(0, -1)
+  expect((await read('whole', `${broken}\n`)).seen).toMatchObject([{ kind: 'unread-assertions' }])
+  expect((await read('torn', `${broken}{"antithesis_sdk":{}}\n${broken}`)).seen).toEqual([])
+})
+
 test('failures beyond the limit are reported as unread', async () => {
   const lines = Array.from({ length: 300 }, (_, nth) => record(`failure ${nth}`, 'always', 'hit'))
   const { seen } = await read('flood', lines.join('\n'))

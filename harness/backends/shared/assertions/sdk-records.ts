@@ -54,21 +54,30 @@ export class SdkRecords {
       const to = end < 0 ? piece.length : end
       if (this.line.length < MAX_LINE_BYTES)
         this.line = Buffer.concat([this.line, piece.subarray(from, to)])
-      if (end >= 0) this.endLine()
+      if (end >= 0) this.readLine('complete')
       from = to + 1
     }
   }
 
-  /** Call it at the end of the file too, because the last line may lack its newline. */
+  /** Call it at the end of the file, because the last line may lack its newline. */
   endLine(): void {
+    this.readLine('perhaps torn')
+  }
+
+  private readLine(state: 'complete' | 'perhaps torn'): void {
     const { line, log, node } = this
     this.line = Buffer.alloc(0)
-    // An SDK that appends continues the torn line of a killed process, so the record may begin in the middle.
-    const start = line.lastIndexOf('{"antithesis_assert"')
     if (!line.includes('"antithesis_assert"')) return
     if (line.length >= MAX_LINE_BYTES) throw new Error(`a record of over ${MAX_LINE_BYTES} bytes`)
-    const json = Object(parseJson(line) ?? parseJson(line.subarray(Math.max(0, start))))
-    if (!('antithesis_assert' in json)) return
+    // An SDK that appends continues the torn line of a killed process, so the record may begin in the middle.
+    const text = line.toString()
+    const last = text.slice(Math.max(0, text.lastIndexOf('{"antithesis_')))
+    const json = Object(parseJson(text) ?? parseJson(last))
+    if (!('antithesis_assert' in json)) {
+      if (state === 'complete' && /^\s*\{\s*"antithesis_assert"/.test(last))
+        log.noteUnread(node, 'a record is not JSON')
+      return
+    }
     const parsed = assertRecord.safeParse(json)
     if (!parsed.success) {
       // The record is complete, so it may be a failure. The records after it still count.
@@ -88,9 +97,13 @@ export class SdkRecords {
   }
 }
 
-const parseJson = (line: Buffer): unknown => {
+/** A string, or a number that JSON lacks, as Python and C++ print it. Such numbers are likely in the details of a failure. */
+const STRING_OR_NOT_FINITE = /"[^"\\]*(?:\\.[^"\\]*)*"?|[-+]?\b(?:nan|inf|infinity)\b/gi
+
+const parseJson = (text: string): unknown => {
+  const quote = (found: string): string => (found.startsWith('"') ? found : `"${found}"`)
   try {
-    return JSON.parse(line.toString())
+    return JSON.parse(text.replaceAll(STRING_OR_NOT_FINITE, quote))
   } catch {
     return undefined
   }
