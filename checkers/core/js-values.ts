@@ -101,28 +101,38 @@ const formatPrimitive = (value: unknown): string => {
   return typeof value === 'string' ? JSON.stringify(value) : String(value)
 }
 
-/**
- * A deep copy that keeps classes. An object with hidden content cannot be copied, and is shared.
- * `structuredClone` would turn class instances into plain objects.
- */
-export const copyValue = <T>(value: T, copies = new Map<object, unknown>()): T => {
-  if (typeof value !== 'object' || value === null) return value
-  if (copies.has(value)) return copies.get(value) as T
-  const kind = getTypeTag(value)
-  if (isBinary(value)) return copyBinary(value) as T
-  if (kind === 'URL') return new URL(String(value)) as T
-  const copy = makeEmpty(kind, value)
-  if (copy === undefined) return value
-  copies.set(value, Object.setPrototypeOf(copy, Object.getPrototypeOf(value)))
-  if (kind === 'Map')
-    for (const [key, inner] of value as unknown as Map<unknown, unknown>)
-      Map.prototype.set.call(copy, copyValue(key, copies), copyValue(inner, copies))
-  if (kind === 'Set')
-    for (const inner of value as unknown as Set<unknown>)
-      Set.prototype.add.call(copy, copyValue(inner, copies))
-  for (const [name, inner] of Object.entries(value))
-    Object.defineProperty(copy, name, { ...ordinaryProperty, value: copyValue(inner, copies) })
-  return copy as T
+/** A deep copy that keeps classes. `structuredClone` would turn class instances into plain objects. */
+export const copyValue = <T>(value: T, { isShared, onHidden }: CopyOptions = {}): T => {
+  const copies = new Map<object, unknown>()
+  const copyInner = (inner: unknown): unknown => {
+    if (typeof inner !== 'object' || inner === null || isShared?.(inner)) return inner
+    if (copies.has(inner)) return copies.get(inner)
+    const kind = getTypeTag(inner)
+    if (isBinary(inner)) return copyBinary(inner)
+    if (kind === 'URL') return new URL(String(inner))
+    const copy = makeEmpty(kind, inner)
+    if (copy === undefined) {
+      onHidden?.(inner)
+      return inner
+    }
+    copies.set(inner, Object.setPrototypeOf(copy, Object.getPrototypeOf(inner)))
+    if (kind === 'Map')
+      for (const [key, one] of inner as Map<unknown, unknown>)
+        Map.prototype.set.call(copy, copyInner(key), copyInner(one))
+    if (kind === 'Set')
+      for (const one of inner as Set<unknown>) Set.prototype.add.call(copy, copyInner(one))
+    for (const [name, one] of Object.entries(inner))
+      Object.defineProperty(copy, name, { ...ordinaryProperty, value: copyInner(one) })
+    return copy
+  }
+  return copyInner(value) as T
+}
+
+interface CopyOptions {
+  /** Chooses objects that are not copied. */
+  isShared?(object: object): boolean
+  /** Called for each other object that cannot be copied, because its content is hidden. It is shared, too. */
+  onHidden?(object: object): void
 }
 
 const ordinaryProperty = { writable: true, enumerable: true, configurable: true }

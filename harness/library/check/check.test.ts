@@ -352,3 +352,16 @@ test('the matchers pass on the expected outcome, and never on unknown', async ()
   await expect(expect(good).not.toBeLinearizable(cell)).rejects.toThrow('the history is valid')
   await expect(expect([]).not.toBeLinearizable(cell)).rejects.toThrow('UNKNOWN')
 })
+
+test('a recorder with a call that has not ended is unknown, unless the other calls are a violation', async () => {
+  const history = recorder()
+  await history.record({ f: 'write', value: 1 }, () => {})
+  await history.record({ f: 'read' }, () => 1)
+  void history.record({ f: 'read' }, () => new Promise(() => {}))
+  expect(await check(history, { model: 'register' })).toMatchObject({
+    outcome: 'unknown',
+    message: expect.stringContaining('1 of the calls (read) had not ended'),
+  })
+  await history.record({ f: 'read' }, () => 2)
+  expect((await check(history, { model: 'register' })).outcome).toBe('violation')
+})

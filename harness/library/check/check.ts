@@ -3,7 +3,13 @@ import type { Anomaly } from '../../../checkers/core/checker.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Model, ModelCall } from '../../judge/own-model.ts'
-import { type CheckOptions, type JudgedHistory, prepareCheck, requireSuccesses } from './prepare.ts'
+import {
+  type CheckOptions,
+  type JudgedHistory,
+  prepareCheck,
+  requireEnds,
+  requireSuccesses,
+} from './prepare.ts'
 import type { Recording } from './read-history.ts'
 
 export interface CheckResult {
@@ -32,7 +38,8 @@ export class ConsistencyError extends Error {
 }
 
 /**
- * Checks a history, and returns the outcome. It writes no file. Calls that have not completed count as indeterminate.
+ * Checks a history, and returns the outcome. It writes no file. If a call of a recorder has not ended, the outcome is not
+ * valid. In a list of events, such a call counts as indeterminate.
  * @throws UsageError for a wrong option, a malformed history, a value that cannot be compared, or a step that throws
  *
  * @example
@@ -125,8 +132,10 @@ export const defineModel = <State, Call extends ModelCall = ModelCall>(
   model: Model<State, Call>,
 ): Model<State, Call> => model
 
-const judge = async (history: Recording, options: CheckOptions): Promise<JudgedHistory> =>
-  requireSuccesses((await prepareCheck(options))(history))
+const judge = async (history: Recording, options: CheckOptions): Promise<JudgedHistory> => {
+  const judged = (await prepareCheck(options))(history)
+  return requireSuccesses(Array.isArray(history) ? judged : requireEnds(judged))
+}
 
 const MAX_ANOMALIES = 3
 const MAX_LINES = 40

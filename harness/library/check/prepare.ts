@@ -114,6 +114,18 @@ export const requireSuccesses = ({ history, verdict }: JudgedHistory): JudgedHis
   return { history, verdict: withReasons({ ...verdict, valid: 'unknown' }, [reason]) }
 }
 
+/** Makes the verdict unknown if a call is still running. It hangs or was not awaited, and its result may be wrong. @internal */
+export const requireEnds = ({ history, verdict }: JudgedHistory): JudgedHistory => {
+  const open = [...history.operations()].filter(({ completion }) => completion === undefined)
+  if (verdict.valid === false || open.length === 0) return { history, verdict }
+  const names = [...new Set(open.map(({ invoke }) => invoke.f))].join(', ')
+  const message =
+    `${open.length} of the calls (${names}) had not ended at the check; was each one awaited? ` +
+    'A call that may hang must throw after a timeout'
+  const reason = { code: 'incomplete-run', message } as const
+  return { history, verdict: withReasons({ ...verdict, valid: 'unknown' }, [reason]) }
+}
+
 /** Throws for an unknown option, because a misspelled option would silently change what is checked. */
 export const refuseUnknownOptions = (options: object, known: readonly string[]): void => {
   if (typeof options !== 'object' || options === null)

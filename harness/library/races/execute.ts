@@ -1,6 +1,6 @@
 /** Runs one program under one schedule, and records its history. */
 import type fc from 'fast-check'
-import { copyValue, formatValue, isPlainObject } from '../../../checkers/core/js-values.ts'
+import { copyValue, formatValue, getTypeTag } from '../../../checkers/core/js-values.ts'
 import { UsageError } from '../../base/errors.ts'
 import { BLOCKED, truncateText } from '../../judge/own-model.ts'
 import type { HistoryEvent } from '../check/read-history.ts'
@@ -13,7 +13,8 @@ export interface Scheduler {
   pause(label?: string): Promise<void>
   /**
    * Makes each method of a store or a client asynchronous. It pauses before the method runs, and before it answers. It
-   * copies plain data, as a network does.
+   * copies arguments and results, as a network does, and refuses an object that it cannot copy. An object that you have
+   * wrapped too, such as a connection, is not copied.
    */
   wrap<T extends object>(dependency: T): AsyncMethods<T>
 }
@@ -53,7 +54,9 @@ export class ProgramExecution {
   private readonly pauses: Promise<void>[] = []
   private readonly history = recorder({ errors: 'result' })
   private readonly open = new Set<ProgramCall>()
+  private readonly wrapped = new WeakSet<object>()
   private object: unknown
+  private isCreated = false
   private isDone = false
   private isDisposed = false
   private failure: { readonly error: unknown } | undefined
@@ -64,6 +67,8 @@ export class ProgramExecution {
     private readonly subject: ObjectUnderTest,
     readonly program: Program,
     private readonly schedule: fc.Scheduler,
+    /** How long `create` may wait for real timers and real I/O. */
+    private readonly createMs: number,
   ) {
     this.runProgram()
       .catch((error: unknown) => {
@@ -78,14 +83,15 @@ export class ProgramExecution {
   /**
    * Releases pauses one at a time. Call it again to wait longer for a blocked program.
    * @param patienceMs how long to wait for real timers and real I/O, if no pause is left
-   * @throws any error from `create`
+   * @throws any error from `create`; UsageError for a value that cannot be copied
    */
   async run(patienceMs: number): Promise<ExecutionStatus> {
-    for (await settle(); !this.isDone; await settle()) {
+    for (await settle(); !this.isDone && this.failure === undefined; await settle()) {
+      const waitMs = this.isCreated ? patienceMs : this.createMs
       if (this.schedule.count() > 0) {
         if (++this.steps > MAX_STEPS) return 'endless'
         await this.schedule.waitNext(1)
-      } else if (patienceMs === 0 || !(await this.waitForProgress(patienceMs))) return 'blocked'
+      } else if (waitMs === 0 || !(await this.waitForProgress(waitMs))) return 'blocked'
     }
     if (this.failure !== undefined) throw this.failure.error
     return 'done'
@@ -144,6 +150,8 @@ export class ProgramExecution {
       }
     }
     this.object = await this.subject.create(this.makeScheduler())
+    this.isCreated = true
+    this.wake()
     await runThread('before')
     await Promise.all(threads.filter((thread) => typeof thread === 'number').map(runThread))
     await runThread('after')
@@ -189,32 +197,56 @@ export class ProgramExecution {
   private makeScheduler(): Scheduler {
     return {
       pause: (label = 'a pause ends') => this.pause(label),
-      wrap: (dependency) =>
-        wrapMethods(dependency, async (name, args) => {
-          const call = formatMethodCall(name, args)
-          const sent = args.map(copyData)
-          await this.pause(`${call} runs`)
-          let result: unknown
-          try {
-            result = copyData(
-              await Reflect.apply(Reflect.get(dependency, name) as () => unknown, dependency, sent),
-            )
-          } catch (error) {
-            await this.pause(`${call} throws${describeValue(error)}`)
-            throw error
-          }
-          await this.pause(`${call} answers${describeValue(result)}`)
-          return result
-        }),
+      wrap: (dependency) => {
+        const wrapped = wrapMethods(dependency, (name, args) => this.call(dependency, name, args))
+        this.wrapped.add(dependency).add(wrapped)
+        return wrapped
+      },
     }
+  }
+
+  private async call(dependency: object, name: string, args: readonly unknown[]) {
+    const call = formatMethodCall(name, args)
+    const sent = this.copy(args, `an argument of ${name}`)
+    await this.pause(`${call} runs`)
+    let result: unknown
+    try {
+      const method = Reflect.get(dependency, name) as () => unknown
+      const answer = await Reflect.apply(method, dependency, sent)
+      const place = `the result of ${name}`
+      result = isIterator(answer)
+        ? this.copy([...answer], place).values()
+        : this.copy(answer, place)
+    } catch (error) {
+      await this.pause(`${call} throws${describeValue(error)}`)
+      throw error
+    }
+    await this.pause(`${call} answers${describeValue(result)}`)
+    return result
+  }
+
+  /** Copies a value, as a real store does. Sharing an object with the caller would hide lost updates. */
+  private copy<T>(value: T, place: string): T {
+    return copyValue(value, {
+      isShared: (object) => this.wrapped.has(object) || HARMLESS_KINDS.includes(getTypeTag(object)),
+      // An exception would reach the tested code, which may catch it.
+      onHidden: (object) => {
+        const error = new UsageError(
+          `wrap: ${place} has a ${object.constructor?.name}, whose content is hidden and cannot be copied: ` +
+            'use plain data, or wrap that object too',
+        )
+        this.failure ??= { error }
+      },
+    })
   }
 }
 
-/** Copies plain data, as a real store does. Sharing an object with the caller would hide lost updates. */
-const copyData = (value: unknown): unknown =>
-  typeof value === 'object' && value !== null && (Array.isArray(value) || isPlainObject(value))
-    ? copyValue(value)
-    : value
+/** Whether a value is the iterator of a built-in collection, such as the result of `keys()`. */
+const isIterator = (value: unknown): value is Iterable<unknown> =>
+  getTypeTag(Object(value)).endsWith(' Iterator')
+
+/** Objects that cannot be copied, and that nobody changes to update data. */
+const HARMLESS_KINDS = ['Error', 'DOMException', 'RegExp', 'Promise', 'AbortSignal']
 
 export const formatMethodCall = (name: string, args: readonly unknown[]): string =>
   `${name}(${args.map(formatAnything).join(', ')})`

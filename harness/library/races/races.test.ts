@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { type CallOf, defineModel, type Model } from '../check/index.ts'
 import { assertNoRaces, findRaces, type Scheduler } from './index.ts'
 
@@ -208,3 +208,74 @@ test.each([
     await expect(searchCounter(() => 1, more)).rejects.toThrow(message)
   },
 )
+
+describe('a value in a wrapped store', () => {
+  /** Searches a counter that reads a value from a store, changes it and writes it back. */
+  const search = <T>(
+    make: (scheduler: Scheduler) => T | Promise<T>,
+    grow: (value: Awaited<T>) => unknown,
+  ) =>
+    findRaces({
+      create: async (scheduler) => {
+        const store = scheduler.wrap(new Map([['key', await make(scheduler)]]))
+        const next = async () => {
+          const value = (await store.get('key')) as Awaited<T>
+          const count = await grow(value)
+          await store.set('key', value)
+          return count
+        }
+        return { next }
+      },
+      calls: { next: [] },
+      model: { init: 0, step: (count: number) => ({ state: count + 1, result: count + 1 }) },
+      maxCalls: 2,
+      programs: 10,
+      schedules: 3,
+      patienceMs: 60_000,
+      seed: 1,
+    })
+  class Open {
+    count = 0
+  }
+  class Closed {
+    #count = 0
+    grow = () => ++this.#count
+  }
+
+  test('is copied, so that a lost update shows with any kind of value', async () => {
+    const results = [
+      await search(
+        () => new Open(),
+        (open) => ++open.count,
+      ),
+      await search(
+        () => new Set(),
+        (set) => set.add(set.size).size,
+      ),
+      await search(
+        () => Buffer.alloc(1),
+        (bytes) => bytes.writeUInt8(bytes[0]! + 1) && bytes[0],
+      ),
+    ]
+    expect(results.map(({ outcome }) => outcome)).toEqual(Array(3).fill('violation'))
+  })
+
+  test('is refused if it cannot be copied, unless it is wrapped too', async () => {
+    await expect(
+      search(
+        () => [new Closed()],
+        ([closed]) => closed!.grow(),
+      ),
+    ).rejects.toThrow(/^wrap: the result of get has a Closed, whose content is hidden/)
+    const shared = await search(
+      ({ wrap }) => wrap(new Closed()),
+      (closed) => closed.grow(),
+    )
+    expect(shared.outcome).toBe('valid')
+  })
+
+  test('may take real time to create, also while the race is minimized', async () => {
+    const slow = () => new Promise<Open>((resolve) => setTimeout(resolve, 25, new Open()))
+    expect((await search(slow, (open) => ++open.count)).outcome).toBe('violation')
+  })
+})

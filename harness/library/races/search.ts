@@ -166,10 +166,17 @@ export class RaceSearch {
 
   private async execute(program: Program, schedule: fc.Scheduler, patienceMs: number) {
     this.executions++
-    const execution = new ProgramExecution(this.plan.subject, program, schedule)
+    const execution = new ProgramExecution(
+      this.plan.subject,
+      program,
+      schedule,
+      this.plan.patienceMs,
+    )
     try {
       // If calls are blocked and the model allows that, postpone the wait for real timers. Otherwise wait for them now.
-      const isBlocked = (await execution.run(0)) === 'blocked' && execution.hasOpenCalls
+      const isBlocked = (await execution.run(0)) === 'blocked'
+      if (isBlocked && !execution.hasOpenCalls)
+        throw new UsageError(`create: it did not return within ${this.plan.patienceMs} ms`)
       if (!isBlocked || this.plan.judge(execution.eventsWithBlockedCalls()).verdict.valid !== true)
         return this.toFailure(execution, await this.waitForVerdict(execution, patienceMs))
       if (this.waiting.length < MAX_BLOCKED_EXECUTIONS) this.waiting.push(execution)
