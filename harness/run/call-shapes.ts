@@ -94,7 +94,7 @@ const callShapes: { readonly [Type in DataType]?: CallShapes } = {
   workflow: { start: z.object({ stages: z.array(z.enum(stageKinds)) }), read: nothing },
 }
 
-/** Validates the calls of the plan file `source`. @throws UsageError naming the first call that the data type does not support */
+/** Validates the calls of a plan, which `source` names. @throws UsageError naming the first call that the data type does not support */
 export const checkCalls = (source: string, calls: readonly Call[], type: DataType): void => {
   const shapes = callShapes[type]
   if (shapes === undefined) return

@@ -88,8 +88,8 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   const topology = buildTopology(system, nodes, request.systemVersion)
   const schedule = makeSchedule(request, catalog, topology)
   // Calls are validated only for built-in workloads. A user's workload may use other values with the same data type.
-  if (request.planFile !== undefined && workload.origin === undefined)
-    checkCalls(request.planFile, schedule.calls ?? [], workload.client)
+  if (workload.origin === undefined)
+    checkCalls(request.planFile ?? 'the plan', schedule.calls ?? [], workload.client)
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
   const { progressMs, hasConsumerGroups: _, ...claim } = findClaim(system, workload, request)
   const files = defined({ userSystem, workloadFile: workload.file, plugIns })

@@ -152,6 +152,18 @@ test('without --allow-code, a worker runs no program, file or image, even if the
     expect((await run(`run-${nth + 1}`, job)).result.verdict.reasons).toEqual([
       { code: 'usage', message: NO_PERMISSION_MESSAGE },
     ])
+  const calls = [
+    { at: 0, thread: 0, f: 'write', key: 0, value: "1'; COPY t TO PROGRAM 'touch ran-sql" },
+  ]
+  const text = makeJob({
+    system: 'raft',
+    workload: 'register',
+    nodes: 3,
+    schedule: { episodes: [], calls },
+  })
+  expect((await run('run-99', text)).result.verdict.reasons).toMatchObject([
+    { code: 'usage', message: expect.stringContaining('the plan: calls.0.value') },
+  ])
   expect(listMarks()).toEqual([])
   const program = ['--program', 'touch ran-hunt', '-w', 'echo', '--faults', 'none']
   const { stderr } = await schism('hunt', ...program, '--budget=2s', '--queue', queue.address)
