@@ -23,8 +23,10 @@ const noVerdictCodes = [
   'not-run',
   /** A violation was expected, and no run showed it. */
   'not-reproduced',
-  /** The backend cannot run the system, for example because a thread spins on virtual time. */
+  /** The backend cannot run the system or a fault. */
   'unsupported',
+  /** The backend gave up because a node crashed or spun, and cannot tell whether it has caused that itself. */
+  'abandoned',
   /** Too few runs of a search have a verdict. */
   'too-few-verdicts',
 ] as const
@@ -85,6 +87,13 @@ const isOneOf = (codes: readonly ReasonCode[], { code }: Reason): boolean => cod
 /** Whether the same run might succeed on a second attempt. Only such runs are retried. */
 export const isInfrastructureFailure = (reason: Reason): boolean =>
   isOneOf(infrastructureCodes, reason)
+
+/** An abandoned run may have met a rare bug of the system, so valid runs do not make up for it. */
+export const isAbandonment = ({ code }: Reason): boolean => code === 'abandoned'
+
+/** Whether the backend has ended the run. Such a reason names another backend, and all other reasons follow from it. */
+export const isLimitOfBackend = (reason: Reason): boolean =>
+  reason.code === 'unsupported' || isAbandonment(reason)
 
 export const outcomeOfReason = (reason: Reason): Outcome => {
   if (reason.code === 'interrupted') return 'interrupted'

@@ -57,7 +57,7 @@ export class EnvironmentError extends Error {
   /** @param kind the category of the failure, which selects the advice that reports give */
   constructor(
     message: string,
-    readonly kind: InfrastructureCode | 'unsupported' = 'infrastructure',
+    readonly kind: InfrastructureCode | 'unsupported' | 'abandoned' = 'infrastructure',
   ) {
     super(message)
   }

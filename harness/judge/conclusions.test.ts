@@ -34,6 +34,7 @@ describe('a search', () => {
     ['is unknown if all its runs are unknown', [unknown, unknown], 2],
     ['is unknown if half of its runs are unknown', [valid, unknown], 2],
     ['is valid if most runs are valid and the rest unknown', [valid, valid, unknown], 0],
+    ['is unknown if a node crashed or spun in one run', [valid, valid, without('abandoned')], 2],
     ['with one error is an error', [valid, valid, without('run-lost')], 253],
     ['with one violation is a violation', [unknown, without('run-lost'), showing('lost')], 1],
   ] as const)('%s', (_, verdicts, code) => {

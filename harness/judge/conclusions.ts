@@ -2,6 +2,7 @@
 import {
   type Conclusion,
   conclude,
+  isAbandonment,
   type Outcome,
   outcomeOfReason,
   outcomes,
@@ -63,26 +64,29 @@ export class OutcomeTally {
   /** One example reason per outcome, taken from the first run with that outcome. */
   readonly examples: Partial<Record<Outcome, Reason>> = {}
   private readonly anomalies = new Set<string>()
+  private abandonment: Reason | undefined
 
   get runs(): number {
     return outcomes.reduce((sum, outcome) => sum + this.counts[outcome], 0)
   }
 
   /** @param name the run, for messages, such as `seed 7` */
-  add({ outcome, reasons: [reason], anomalies }: Judged, name: string): void {
+  add({ outcome, reasons, anomalies }: Judged, name: string): void {
     this.counts[outcome]++
-    if (reason) this.examples[outcome] ??= { ...reason, message: `${name}: ${reason.message}` }
+    const named = reasons.map((reason) => ({ ...reason, message: `${name}: ${reason.message}` }))
+    if (named[0]) this.examples[outcome] ??= named[0]
+    this.abandonment ??= named.find(isAbandonment)
     for (const { type } of anomalies) this.anomalies.add(type)
   }
 
   /**
    * Some random runs prove nothing, for example because their faults leave no node up. So a search is valid if most of its
-   * runs are, and none has a violation or an error.
+   * runs are, and none has a violation or an error, or was abandoned.
    * @param more further reasons why the search is not valid
    */
   conclude(more: readonly Reason[], expect?: string): CombinedConclusion {
-    const { counts, examples, anomalies } = this
-    const reasons = [...more, ...(examples.error ? [examples.error] : [])]
+    const { counts, examples, anomalies, abandonment } = this
+    const reasons = [...more, ...[examples.error, abandonment].filter((one) => one !== undefined)]
     if (counts.valid + counts.violation <= counts.unknown) {
       const why = examples.unknown ? `; ${examples.unknown.message}` : ''
       const judged = counts.valid + counts.violation

@@ -1,6 +1,6 @@
 /** Suggests next steps for a run without a verdict. The advice depends on reason codes, never on the messages. */
 import { backendTraits } from '../backends.ts'
-import { hasReason, listErrorReasons, type ReasonCode } from '../outcome.ts'
+import { isLimitOfBackend, listErrorReasons, type ReasonCode } from '../outcome.ts'
 import type { ReportInput } from './findings.ts'
 import { printableLine } from './text.ts'
 
@@ -9,8 +9,7 @@ export const suggestNextSteps = ({
   run,
   verdict,
 }: Pick<ReportInput, 'run' | 'verdict'>): readonly string[] => {
-  // The reason 'unsupported' names the backend to use, and the other reasons follow from it.
-  if (verdict.outcome === 'violation' || hasReason(verdict, 'unsupported')) return []
+  if (verdict.outcome === 'violation' || verdict.reasons.some(isLimitOfBackend)) return []
   // After an error or an interrupt, hide the checkers' reasons: a run that ended early always has too few operations.
   const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
@@ -69,6 +68,7 @@ const advice: AdviceTable = {
   'not-reproduced': undefined,
   // The reason names the backend to use.
   unsupported: undefined,
+  abandoned: undefined,
   'too-few-verdicts': undefined,
   infrastructure: RUN_AGAIN,
   'build-failed':

@@ -49,7 +49,7 @@ describe('the first line', () => {
         register,
         conclude([
           { code: 'too-few-operations', message: 'no read succeeded' },
-          { code: 'unsupported', message: 'n1 spins; use --backend docker' },
+          { code: 'abandoned', message: 'n1 spins; use --backend docker' },
         ]),
       ),
       /^UNKNOWN {2}the register test of etcd has no verdict: n1 spins; use --backend docker$/,

@@ -3,7 +3,7 @@
  * own sentence. The others get their name from the literature; the checker's summary follows below the headline.
  */
 import { getOwnValue } from '../../checkers/core/maps.ts'
-import { hasReason, type Reason } from '../outcome.ts'
+import { hasReason, isLimitOfBackend, type Reason } from '../outcome.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
 import { describeTestSubject, neverStarted, type ReportInput } from './findings.ts'
 import { formatCount, formatList, pluralize, printableLine } from './text.ts'
@@ -76,7 +76,7 @@ const describePromise = ({ run, verdict: { placement, anomalies } }: ReportInput
 const describeUnknown = (findings: ReportInput): string => {
   const { reasons } = findings.verdict
   // If the backend has given up, the checkers' reasons follow from that.
-  const cause = reasons.find(({ code }) => code === 'unsupported')
+  const cause = reasons.find(isLimitOfBackend)
   const messages = (cause ? [cause] : reasons).map(({ message }) => message)
   return `${describeTestSubject(findings)} has no verdict: ${printableLine([...new Set(messages)].join('; '))}`
 }

@@ -56,7 +56,7 @@ export const lockstepEnvironment = async (
   const giveUp = (reason: string): void => {
     // The other nodes would probably get stuck, too, and each would use up the watchdog's limit.
     clock.companion = undefined
-    loss.abort(new EnvironmentError(`${reason}${advise()}`, 'unsupported'))
+    loss.abort(new EnvironmentError(`${reason}${advise()}`, 'abandoned'))
   }
   return {
     clock,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Outcome } from '../../../results/outcome.ts'
+import { concludeWith, type Outcome } from '../../../results/outcome.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Case } from './case.ts'
 import { runCase } from './run-case.ts'
@@ -7,11 +7,15 @@ import { runCase } from './run-case.ts'
 const finding = { run: { backend: 'sim', seed: 1 }, finding: { options: {} } } as Case
 
 /** Runs the case of a finding whose own seed is unknown, as is every seed that is not listed. */
-const conclude = async (outcomes: Readonly<Record<number, Outcome>>): Promise<Outcome> => {
-  const run = async ({ spec }: { readonly spec: { readonly seed: number } }) =>
-    ({
-      verdict: { outcome: outcomes[spec.seed] ?? 'unknown', anomalies: [] },
-    }) as unknown as RunResult
+const conclude = async (
+  outcomes: Readonly<Record<number, Outcome | 'abandoned'>>,
+): Promise<Outcome> => {
+  const run = async ({ spec }: { readonly spec: { readonly seed: number } }) => {
+    const outcome = outcomes[spec.seed] ?? 'unknown'
+    const conclusion =
+      outcome === 'abandoned' ? concludeWith(outcome, '') : { outcome, reasons: [] }
+    return { verdict: { ...conclusion, anomalies: [] } } as unknown as RunResult
+  }
   const { signal } = new AbortController()
   return (await runCase(finding, { run, backlog: () => 1 }, signal)).verdict.outcome
 }
@@ -26,4 +30,9 @@ test('a violation with any seed outweighs the valid ones', async () => {
 
 test('a finding stays unknown if no seed has a verdict', async () => {
   expect(await conclude({})).toBe('unknown')
+})
+
+test('valid seeds do not make up for one with which a node crashed or spun', async () => {
+  expect(await conclude({ 1: 'abandoned', 5: 'valid' })).toBe('unknown')
+  expect(await conclude({ 1: 'valid', 5: 'abandoned' })).toBe('unknown')
 })

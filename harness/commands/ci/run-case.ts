@@ -3,6 +3,7 @@
  * reproduce it.
  */
 
+import { isAbandonment } from '../../../results/outcome.ts'
 import { backends } from '../../backends/index.ts'
 import type { Executor, Job, RunResult } from '../../executor/executor.ts'
 import { measureReproduction, withSeeds } from '../../executor/reproduction.ts'
@@ -29,6 +30,7 @@ export const runCase = async (
   if (isShown(own) || ['error', 'interrupted'].includes(own.verdict.outcome)) return own
   const seeds: number[] = []
   const validSeeds: number[] = []
+  const abandonedSeeds: number[] = []
   await measureReproduction({
     executor,
     jobs: withSeeds({ spec: run, keep: 'never' }, countSeeds(one) - 1, 1),
@@ -36,15 +38,20 @@ export const runCase = async (
     onResult: (result, { spec }) => {
       if (isShown(result)) seeds.push(spec.seed)
       else if (result.verdict.outcome === 'valid') validSeeds.push(spec.seed)
+      else if (isAbandoned(result)) abandonedSeeds.push(spec.seed)
     },
     signal,
   })
+  if (seeds.length === 0 && isAbandoned(own)) return own
+  if (seeds.length === 0) seeds.push(...abandonedSeeds)
   // A fix can move the few calls of a finding into its fault, which leaves that seed without a verdict for good.
   if (seeds.length === 0 && own.verdict.outcome === 'unknown' && !signal.aborted)
     seeds.push(...validSeeds)
   if (seeds.length === 0) return own
   return executor.run({ spec: { ...run, seed: Math.min(...seeds) }, keep: 'unless-valid' }, signal)
 }
+
+const isAbandoned = ({ verdict }: RunResult): boolean => verdict.reasons.some(isAbandonment)
 
 /** On a deterministic backend, any change to the code moves the schedule of a seed. In real time, one run must do. */
 const countSeeds = ({ run }: Case): number => {
