@@ -134,8 +134,10 @@ const checkStopped = async (
 ): Promise<Evidence> => {
   const now = await listProcesses(cluster, targets)
   const stopped = now.filter(({ pid, isStopped }) => isStopped && pids.includes(pid)).length
+  // A process may end between its listing and the signal, as a backend of PostgreSQL does with its connection.
+  const alive = now.filter(({ pid }) => pids.includes(pid)).length
   return {
-    held: stopped === pids.length,
-    summary: `${stopped} of ${pids.length} processes stopped; ${now.length - stopped} others go on`,
+    held: stopped > 0 && stopped === alive,
+    summary: `${stopped} of ${alive} processes stopped; ${now.length - stopped} others go on`,
   }
 }
