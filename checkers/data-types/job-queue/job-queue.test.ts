@@ -401,7 +401,7 @@ describe('what the clients asked for', () => {
     [480, [], 'ran-early'],
     [0, [['promote', 'ok', { job: 1 }]], 'true'],
     [0, [['promote', 'info', { job: 1 }]], 'true'],
-    [0, [['promote', 'fail', { job: 1 }]], 'ran-early'],
+    [0, [['promote', 'fail', { job: 1 }]], 'true'],
     [0, [['promote', 'ok', { job: 2 }]], 'ran-early'],
   ] as const)(
     'a job with a delay of 500 ms that starts after %i ms, with %j, is %s',

@@ -36,7 +36,8 @@ const readCalls = (id: number, { rules }: JobReport, all: readonly JobCall[]) =>
   const calls = all.filter(({ value }) => value.job === id)
   const adds = calls.filter(({ f }) => f === 'add')
   const delays = adds.map(({ value }) => value.delayMs ?? 0)
-  const mayBePromoted = calls.some(({ f, outcome }) => f === 'promote' && outcome !== 'fail')
+  // A refusal proves nothing: a driver may send a promotion again after it has lost the first answer.
+  const mayBePromoted = calls.some(({ f }) => f === 'promote')
   // Workers add the jobs of an ordered group without a delay, and a merged job may take the place of an earlier one.
   const mayStartAtOnce = adds.length === 0 || mayBePromoted || rules.ordered || rules.merges
   return {
