@@ -3,7 +3,10 @@
  * keys.
  */
 import {
+  isAlias,
+  isCollection,
   isMap,
+  isNode,
   isPair,
   isScalar,
   LineCounter,
@@ -35,6 +38,16 @@ const MAX_VALUES = 1_000_000
 /** The maximum nesting depth. The limit stops the endless recursion of a YAML alias inside its own anchor. */
 const MAX_DEPTH = 32
 
+/** Counts the values of a node as if its aliases were expanded, in O(size of the text). @param anchors the counts so far */
+const countValues = (node: unknown, anchors = new Map<string, number>()): number => {
+  if (isAlias(node)) return anchors.get(node.source) ?? 1
+  if (isPair(node)) return countValues(node.key, anchors) + countValues(node.value, anchors)
+  const items: readonly unknown[] = isCollection(node) ? node.items : []
+  const count = items.reduce<number>((sum, item) => sum + countValues(item, anchors), 1)
+  if (isNode(node) && node.anchor !== undefined) anchors.set(node.anchor, count)
+  return count
+}
+
 export class ComposeDocument {
   /** The paths tagged `!reset` or `!override`. Values from earlier files are discarded at these paths. */
   readonly cleared: readonly YamlPath[]
@@ -64,7 +77,9 @@ export class ComposeDocument {
     }
     try {
       this.cleared = this.removeReset()
-      // Aliases share their values until `interpolated` copies and counts them. The parser's own limit rejects real files.
+      if (countValues(this.document.contents) > MAX_VALUES)
+        throw new Error(`its aliases expand to more than ${MAX_VALUES} values: expected fewer`)
+      // The parser's own limit rejects real files.
       this.value = this.document.toJS({ maxAliasCount: -1 })
     } catch (error) {
       throw new UsageError(`${file}: ${messageOf(error)}`)
@@ -73,13 +88,7 @@ export class ComposeDocument {
 
   /** Returns the data with variables interpolated. @throws UsageError with the position of an invalid expression */
   interpolated(variables: VariableLookup): unknown {
-    let count = 0
     const fill = (value: unknown, path: YamlPath): unknown => {
-      if (++count > MAX_VALUES)
-        throw this.errorAt(
-          path.slice(0, 1),
-          `its aliases expand to more than ${MAX_VALUES} values: expected fewer`,
-        )
       if (typeof value === 'string') {
         try {
           return interpolate(value, variables)
