@@ -1,6 +1,11 @@
 /** Runs one program under one schedule, and records its history. */
 import type fc from 'fast-check'
-import { copyValue, formatValue, getTypeTag } from '../../../checkers/core/js-values.ts'
+import {
+  copyValue,
+  formatValue,
+  getTypeTag,
+  isPlainObject,
+} from '../../../checkers/core/js-values.ts'
 import { UsageError } from '../../base/errors.ts'
 import { BLOCKED, truncateText } from '../../judge/own-model.ts'
 import type { HistoryEvent } from '../check/read-history.ts'
@@ -214,6 +219,7 @@ export class ProgramExecution {
       const method = Reflect.get(dependency, name) as () => unknown
       const answer = await Reflect.apply(method, dependency, sent)
       const place = `the result of ${name}`
+      if (isHandle(answer, dependency)) this.wrapped.add(answer)
       result = isIterator(answer)
         ? this.copy([...answer], place).values()
         : this.copy(answer, place)
@@ -239,6 +245,13 @@ export class ProgramExecution {
       },
     })
   }
+}
+
+/** Whether a value is an instance that works on the store's own fields, as a transaction does. A copy would write to nowhere. */
+const isHandle = (value: unknown, store: object): value is object => {
+  if (getTypeTag(Object(value)) !== 'Object' || isPlainObject(Object(value))) return false
+  const fields = [store, ...Object.values(store)].filter((field) => Object(field) === field)
+  return Object.values(value as object).some((field) => fields.includes(field))
 }
 
 /** Whether a value is the iterator of a built-in collection, such as the result of `keys()`. */

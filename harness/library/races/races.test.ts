@@ -274,6 +274,27 @@ describe('a value in a wrapped store', () => {
     expect(shared.outcome).toBe('valid')
   })
 
+  test('is shared if it is a transaction on the fields of the store', async () => {
+    class Transaction {
+      constructor(private readonly row: Open) {}
+      commit(): number {
+        return ++this.row.count
+      }
+    }
+    const result = await findRaces({
+      create: (scheduler) => {
+        const row = new Open()
+        const store = scheduler.wrap({ row, begin: () => new Transaction(row) })
+        return { next: async () => (await store.begin()).commit() }
+      },
+      calls: { next: [] },
+      model: counter,
+      programs: 10,
+      seed: 1,
+    })
+    expect(result.outcome).toBe('valid')
+  })
+
   test('may take real time to create, also while the race is minimized', async () => {
     const slow = () => new Promise<Open>((resolve) => setTimeout(resolve, 25, new Open()))
     expect((await search(slow, (open) => ++open.count)).outcome).toBe('violation')
