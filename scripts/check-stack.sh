@@ -7,7 +7,7 @@ trap 'unset DOCKER_HOST; bash "$root/scripts/two-hosts.sh" down; docker rmi -f s
 
 cd "$project"
 npm init -y >/dev/null
-npm install --silent "./$(npm pack --silent "$root")"
+npm install --silent "./$(npm pack --silent --ignore-scripts "$root")"
 schism=node_modules/schism/bin/schism.mjs
 # This machine builds all images, because the two hosts have no internet access. The base image is Debian 13, as in the
 # Dockerfile.
