@@ -110,7 +110,7 @@ const judgeGroup = (
   const unended = `no read shows how job ${job.id} ended`
   if (report.states[job.id] !== 'pending' && report.rules.merges === undefined) return unended
   return heldMs > graceMs
-    ? `${unended}; delays, leases and clock faults may hold it back for ${Math.ceil(heldMs / 1000)} s, so raise grace-ms to that or make them shorter`
+    ? `${unended}; delays, leases and clock faults may hold it for ${Math.ceil(heldMs / 1000)} s; raise grace-ms, or shorten them`
     : `${unended}; lower the rate, or raise grace-ms`
 }
 
