@@ -20,10 +20,7 @@ const expectations: Readonly<Record<string, Expectation>> = {
   },
   'bullmq-postgres-promote-runs-job-twice': { shows: /^ran-after-removal:/ },
   'bullmq-postgres-successful-job-fails': { shows: /^failed: .*although its handler returned/ },
-  'dbos-crash-on-checkout': {
-    shows: /ended with exit code 1.*terminating connection/,
-    rate: { violations: 1, runs: 12 },
-  },
+  'dbos-crash-on-checkout': { shows: /ended with exit code 1.*terminating connection/ },
   'dbos-dequeued-workflow-never-runs': { shows: /^unfinished:/ },
   'garage-interrupted-put-deletes-object': { shows: /^stale-read:/ },
   'garage-lists-deleted-objects': { shows: /^stale-read:/ },

@@ -1,2 +1,7 @@
 /** For each part, the checks that are known to fail. Each reason names the issue that covers the failure. */
-export const KNOWN_FAILURES: Readonly<Record<string, Readonly<Record<string, string>>>> = {}
+export const KNOWN_FAILURES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  dbos: {
+    'discovery dbos-crash-on-checkout':
+      'random kills almost never fall into the checkout of a connection; issue 53 puts a fault at every request',
+  },
+}

@@ -2,7 +2,6 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { KNOWN_FAILURES } from './known-failures.ts'
-import { NOT_RUN_YET } from './not-run-yet.ts'
 import { listParts } from './parts.ts'
 import { findState, listOpenChecks, RECORDS, readRecord } from './records.ts'
 import { root } from './sources.ts'
@@ -10,7 +9,7 @@ import { TESTS } from './tests.ts'
 
 const parts = await listParts()
 
-test.each(parts.filter(({ name }) => !NOT_RUN_YET.includes(name)))(
+test.each(parts)(
   'the record of $name is complete and fresh, and has no unexpected failure',
   (part) => {
     const record = readRecord(part.name)
@@ -20,11 +19,6 @@ test.each(parts.filter(({ name }) => !NOT_RUN_YET.includes(name)))(
     expect(open, `run: npm run acceptance ${part.name}`).toEqual([])
   },
 )
-
-test('every part in not-run-yet.ts still has open checks', () => {
-  const open = parts.filter((part) => listOpenChecks(part, readRecord(part.name)).length > 0)
-  expect(NOT_RUN_YET.filter((name) => !open.some((part) => part.name === name))).toEqual([])
-})
 
 test('every record belongs to a part', () => {
   const files = parts.map(({ name }) => `${name}.json`)
