@@ -31,6 +31,18 @@ export class MalformedAnswer extends Error {
   }
 }
 
+// A user's client may load another copy of schism. Its errors must keep their meaning, or the run would lose their evidence.
+for (const [name, type] of Object.entries({ DefiniteError, Refused, MalformedAnswer })) {
+  const mark = Symbol.for(`schism.${name}`)
+  Object.defineProperty(type.prototype, mark, { value: true })
+  Object.defineProperty(type, Symbol.hasInstance, {
+    value(this: unknown, error: unknown): boolean {
+      // Subclasses inherit this method.
+      return this === type ? mark in Object(error) : Error[Symbol.hasInstance].call(this, error)
+    },
+  })
+}
+
 const QUOTED_ANSWER = 160
 
 const quoteAnswer = (answer: unknown): string => {

@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest'
+import { DefiniteError, MalformedAnswer, Refused } from './errors.ts'
+
+test("a client's errors keep their meaning if they come from another copy of schism", async () => {
+  const other = './errors.ts?copy'
+  const copy: typeof import('./errors.ts') = await import(other)
+  expect(copy.Refused).not.toBe(Refused)
+  class Aborted extends DefiniteError {}
+  const classify = (error: unknown): boolean[] =>
+    [DefiniteError, Refused, MalformedAnswer, Aborted].map((type) => error instanceof type)
+  expect(classify(new copy.DefiniteError())).toEqual([true, false, false, false])
+  expect(classify(new copy.Refused(1))).toEqual([true, true, false, false])
+  expect(classify(new copy.MalformedAnswer(1, 'text'))).toEqual([false, false, true, false])
+  expect(classify(new Aborted())).toEqual([true, false, false, true])
+  expect(classify(null)).toEqual([false, false, false, false])
+})
