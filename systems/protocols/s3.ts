@@ -48,7 +48,8 @@ export default {
   claims: (options) => deriveClaims(options as S3Options, objects, listings),
   ready: (target, signal) => {
     const { node, cluster } = target
-    return checkNode(node, findAccess(target), node.name === cluster.nodes[0]!.name, signal)
+    const creates = node.name === cluster.nodes[0]!.name
+    return checkNode(node, findAccess(target), { creates, awaitsVersions: false }, signal)
   },
   removeData: (target) => removeBuckets(target.node, findAccess(target)),
   refusal: /^(InvalidAccessKeyId|SignatureDoesNotMatch|AccessDenied)/,

@@ -152,10 +152,12 @@ export class Bucket {
   ): Promise<readonly Listed[]> {
     const { parameters, root, entries, findNextPage } = listings[what]
     const all: Listed[] = []
+    const pages = new Set<string>()
     for (let page = {}; ; ) {
       const query = { ...parameters, ...page, prefix, 'max-keys': String(pageSize) }
       const { body } = await this.send('GET', '', { query }, signal)
       const listing = requireRoot(body, root)
+      const before = all.length
       for (const name of entries)
         for (const entry of listElements(listing, name))
           all.push({
@@ -166,6 +168,13 @@ export class Bucket {
           })
       if (findText(listing, 'IsTruncated') !== 'true') return all
       page = findNextPage(listing)
+      // An endless listing repeats its token, or its entries under new tokens.
+      const marks = [page, ...(all.length > before ? [all.slice(before)] : [])].map((one) =>
+        JSON.stringify(one),
+      )
+      if (marks.some((mark) => pages.has(mark)))
+        throw new MalformedAnswer(page, 'a token for a page that was not listed yet')
+      for (const mark of marks) pages.add(mark)
     }
   }
 

@@ -11,26 +11,28 @@ const never = new AbortController().signal
 const loopback = new Loopback()
 afterEach(() => loopback.stop())
 
-type Answer = readonly [status: number, body: string]
+type Answer = readonly [status: number, body: string, etag?: string]
 const failure = (status: number, code: string): Answer => [
   status,
   `<?xml version="1.0"?><Error><Code>${code}</Code><Message>no</Message></Error>`,
 ]
 const ok: Answer = [200, '']
-const holding = (value: number): Answer => [200, formatContent('objects/1.txt', value, 100)]
+const holding = (value: number, ...etag: [] | [string]): Answer => [
+  200,
+  formatContent('objects/1.txt', value, 100),
+  ...etag,
+]
 
-/** Starts a server that gives these answers in turn. The ETag of an answer is its number. */
+/** Starts a server that gives these answers in turn. An answer without an ETag gets its number. */
 const serve = async (answers: readonly Answer[], given: Partial<S3Options> = {}) => {
   const requests: string[] = []
   const server = createServer((request, response) => {
     const { method, url, headers } = request
-    const [status, body] = answers[requests.length]!
+    const [status, body, etag = String(requests.length + 1)] = answers[requests.length]!
     requests.push(
       `${method} ${url} ${headers['if-match'] ?? headers['if-none-match'] ?? ''}`.trim(),
     )
-    request
-      .resume()
-      .on('end', () => response.writeHead(status, { etag: String(requests.length) }).end(body))
+    request.resume().on('end', () => response.writeHead(status, { etag }).end(body))
   })
   const { node } = onLoopback(await loopback.listen(server))
   const context = { node, options: { ...collectDefaults(s3Options), ...given } }
@@ -67,6 +69,12 @@ test('only NoSuchKey means that an object is missing', async () => {
   expect(await failureOf(object, read)).toMatchObject({ s3Code: 'HTTP 404' })
 })
 
+test('one ETag for two values is malformed', async () => {
+  const { object } = await serve([holding(5, 'same'), holding(6, 'same')])
+  expect(await object.invoke(read, never)).toBe(5)
+  expect(await failureOf(object, read)).toBeInstanceOf(MalformedAnswer)
+})
+
 test('content with blocks that are swapped, cut off or from another write is malformed', () => {
   const content = formatContent('a', 7, 10_000)
   expect(parseContent('a', content, 10_000)).toBe(7)
@@ -96,6 +104,15 @@ describe('a compare-and-set', () => {
     ])
     const error = await failureOf(object, cas(5, 6))
     expect([error instanceof DefiniteError, error instanceof Refused]).toEqual([true, false])
+  })
+
+  test('is refused, for the checker to judge, if the store calls a true condition false', async () => {
+    const { object } = await serve([
+      holding(5),
+      failure(412, 'PreconditionFailed'),
+      holding(5, '1'),
+    ])
+    expect(await failureOf(object, cas(5, 6))).toBeInstanceOf(Refused)
   })
 
   test('from null creates the object only if there is none', async () => {
@@ -139,6 +156,15 @@ describe('a listing', () => {
     expect(requests[1]).toContain('continuation-token=next')
   })
 
+  test.each([
+    ['its token', page(4, `${truncated}<NextContinuationToken>a</NextContinuationToken>`)],
+    ['its entries', page(3, `${truncated}<NextContinuationToken>b</NextContinuationToken>`)],
+  ])('is malformed, not endless, if it repeats %s', async (_, second) => {
+    const first = page(3, `${truncated}<NextContinuationToken>a</NextContinuationToken>`)
+    const { set } = await serve([first, second])
+    expect(await failureOf(set, { f: 'read', value: null })).toBeInstanceOf(MalformedAnswer)
+  })
+
   test('may have a full page of entries with entities', async () => {
     const entry =
       '<Contents><Key>elements/1</Key><ETag>&#34;a&quot;</ETag><Size>1</Size></Contents>'
@@ -146,13 +172,13 @@ describe('a listing', () => {
     expect(await set.invoke({ f: 'read', value: null }, never)).toHaveLength(1000)
   })
 
-  test.each([
-    ok,
+  test.each<readonly [number, string]>([
+    [200, ''],
     [200, '<html>hello</html>'] as const,
     [200, page(3)[1].slice(0, -19)] as const,
-    page(3, truncated),
-  ])('is malformed, not short, if the answer is %i %s', async (...answer) => {
-    const { set } = await serve([answer])
+    [200, page(3, truncated)[1]],
+  ])('is malformed, not short, if the answer is %i %s', async (status, body) => {
+    const { set } = await serve([[status, body]])
     expect(await failureOf(set, { f: 'read', value: null })).toBeInstanceOf(MalformedAnswer)
   })
 
@@ -163,10 +189,14 @@ describe('a listing', () => {
       `<ListVersionsResult><DeleteMarker>${mark(marker)}</DeleteMarker>` +
         `<Version>${mark(version)}<Size>105</Size></Version></ListVersionsResult>`,
     ]
-    const answers = [listing(true, false), listing(false, true), listing(false, false)]
+    const answers = [
+      listing(true, false),
+      listing(false, true),
+      ...Array(3).fill(listing(false, false)),
+    ]
     const { object } = await serve(answers, { reads: 'versions' })
     expect([await object.invoke(read, never), await object.invoke(read, never)]).toEqual([null, 5])
-    expect(String(await failureOf(object, read))).toContain('0 versions are marked')
+    expect(await failureOf(object, read)).toBeInstanceOf(MalformedAnswer)
   })
 })
 

@@ -2,6 +2,8 @@
  * The clients of S3 stores. A register is an object, and compare-and-set is a write with `If-Match` or `If-None-Match`. The
  * options choose how objects are read and written, and how a set is stored.
  */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import {
   type Client,
   type ClusterNode,
@@ -22,9 +24,9 @@ import {
   readBeforeWrite,
   type SetOperations,
 } from '../../shared/clients.ts'
-import { type Access, Bucket, type Condition } from './bucket.ts'
+import { type Access, Bucket, type Condition, type Listed } from './bucket.ts'
 import { formatContent, parseContent, parseSize } from './content.ts'
-import { classifyError, isConditionFalse } from './errors.ts'
+import { classifyError, hasCode, isConditionFalse } from './errors.ts'
 import type { S3Options } from './options.ts'
 
 interface Context {
@@ -59,6 +61,10 @@ const openSet = async (context: Context, access: Access): Promise<Client<SetCall
   return createClient(objects.bucket, adaptSet(elements), classifyError)
 }
 
+/** A listing with wrong marks is malformed if it stays the same this often, with these pauses. */
+const RELISTINGS = 2
+const RELISTING_MS = 300
+
 class Objects {
   readonly bucket: Bucket
   private readonly options: S3Options
@@ -67,6 +73,8 @@ class Objects {
    * also gets conditions that have been false for long.
    */
   private readonly etags = new Map<string, string>()
+  /** The value that came with each ETag, by key and ETag. */
+  private readonly values = new Map<string, number>()
 
   constructor({ node, options }: Context, access: Access) {
     const { versioning, reads, sets } = options
@@ -88,33 +96,64 @@ class Objects {
   }
 
   private async read(key: string, signal: AbortSignal): Promise<number | null> {
-    const { reads, bytes, 'page-size': pageSize } = this.options
-    if (reads === 'get') return this.get(key, signal)
-    const what = reads === 'list' ? 'objects' : 'versions'
-    const listed = await this.bucket.list(what, key, pageSize, signal)
+    if (this.options.reads === 'get') return this.get(key, signal)
+    const first = await this.list(key, signal)
+    let listed = first
+    // A listing is no snapshot, so a concurrent write may move the mark while the server lists.
+    for (
+      let again = 0;
+      listed.length > 0 && listed.filter(({ isLatest }) => isLatest).length !== 1;
+      again++
+    ) {
+      if (!isDeepStrictEqual(listed, first))
+        throw new Error('the mark of the latest version keeps moving')
+      if (again === RELISTINGS)
+        throw new MalformedAnswer(listed, 'exactly one version that is marked as the latest')
+      await sleep(RELISTING_MS, undefined, { signal })
+      listed = await this.list(key, signal)
+    }
+    const size = listed.find(({ isLatest }) => isLatest)?.size
+    return size === undefined ? null : parseSize(size, this.options.bytes)
+  }
+
+  private async list(key: string, signal: AbortSignal): Promise<readonly Listed[]> {
+    const { reads, 'page-size': pageSize } = this.options
+    const listed = await this.bucket.list(
+      reads === 'list' ? 'objects' : 'versions',
+      key,
+      pageSize,
+      signal,
+    )
     if (listed.some((one) => one.key !== key) || (reads === 'list' && listed.length > 1))
       throw new MalformedAnswer(listed, `only ${key}`)
-    const latest = listed.filter(({ isLatest }) => isLatest)
-    // A listing is no snapshot, so a concurrent write may move the mark while the server lists.
-    if (listed.length > 0 && latest.length !== 1)
-      throw new Error(`${latest.length} versions are marked as the latest`)
-    const size = latest[0]?.size
-    return size === undefined ? null : parseSize(size, bytes)
+    return listed
   }
 
   private async get(key: string, signal: AbortSignal): Promise<number | null> {
     const found = await this.bucket.get(key, signal)
     if (found === undefined) return null
     const value = parseContent(key, found.content, this.options.bytes)
-    this.etags.set(`${key} ${value}`, found.etag)
+    this.remember(key, value, found.etag)
     return value
+  }
+
+  /** One value may have several ETags. @throws MalformedAnswer if one ETag has two values, because conditions then mean nothing */
+  private remember(key: string, value: number, etag: string): void {
+    const other = this.values.get(`${key} ${etag}`) ?? value
+    if (other !== value)
+      throw new MalformedAnswer(
+        { key, value, etag },
+        `another ETag than that of the value ${other}`,
+      )
+    this.values.set(`${key} ${etag}`, value)
+    this.etags.set(`${key} ${value}`, etag)
   }
 
   /** Writes a value, or deletes the object if the value is null. */
   async set(key: string, value: number | null, headers: Condition, signal: AbortSignal) {
     if (value === null) return void (await this.bucket.send('DELETE', key, { headers }, signal))
     const content = formatContent(key, value, this.options.bytes)
-    this.etags.set(`${key} ${value}`, await this.write(key, content, headers, signal))
+    this.remember(key, value, await this.write(key, content, headers, signal))
   }
 
   /** @returns the new ETag */
@@ -137,13 +176,17 @@ class Objects {
       if (saw !== from) throw new Refused([from, to, saw])
     }
     if (from !== null && !this.etags.has(`${key} ${from}`)) await refuseOtherValue()
+    const etag = this.etags.get(`${key} ${from}`)
     try {
-      await this.set(key, to, expectEtag(this.etags.get(`${key} ${from}`)), signal)
+      await this.set(key, to, expectEtag(etag), signal)
     } catch (error) {
       if (!isConditionFalse(error)) throw error
-      // The rejection does not prove that the value differs, because a store may also reject concurrent writes.
       await refuseOtherValue()
-      throw new DefiniteError(getErrorMessage(error))
+      // A store may reject a concurrent write, and a value that was written again may have a new ETag.
+      if (hasCode(error, 'ConditionalRequestConflict') || this.etags.get(`${key} ${from}`) !== etag)
+        throw new DefiniteError(getErrorMessage(error))
+      // The store says that the condition was false. The checker decides whether it can have been.
+      throw new Refused([from, to])
     }
   }
 }

@@ -2,7 +2,7 @@
 import type { Cluster, ClusterNode } from '../../../harness/index.ts'
 import { prefixErrorsWithNode, withConnection } from '../../shared/health.ts'
 import { type Access, Bucket } from './bucket.ts'
-import { hasCode } from './errors.ts'
+import { hasCode, S3Error } from './errors.ts'
 import type { Login } from './signature.ts'
 import { listElements, requireRoot, requireText } from './xml.ts'
 
@@ -28,7 +28,10 @@ export const checkCluster = async (
   signal: AbortSignal,
 ): Promise<void> => {
   for (const node of nodes.filter(({ serves }) => serves))
-    await prefixErrorsWithNode(node, checkNode(node, access, node === nodes[0], signal))
+    await prefixErrorsWithNode(
+      node,
+      checkNode(node, access, { creates: node === nodes[0], awaitsVersions: true }, signal),
+    )
 }
 
 /** Returns if each node in turn overwrites one object, and all nodes read each of these writes. */
@@ -60,14 +63,20 @@ export const checkAgreement = async (
   }
 }
 
+interface NodeCheck {
+  /** Whether this node creates missing buckets. One node does, because stores without consensus might create two. */
+  readonly creates: boolean
+  /** Whether a store that is not known to lack versions must keep them. Otherwise only the runs that need them fail. */
+  readonly awaitsVersions: boolean
+}
+
 /**
  * Writes and reads an object in both buckets. `ready` does not know the options of the run, so it prepares for all.
- * @param creates whether this node creates missing buckets; one node does, because stores without consensus might create two
  */
 export const checkNode = async (
   node: ClusterNode,
   access: Access,
-  creates: boolean,
+  { creates, awaitsVersions }: NodeCheck,
   signal: AbortSignal,
 ): Promise<void> => {
   for (const isVersioned of [false, true])
@@ -82,8 +91,9 @@ export const checkNode = async (
           await bucket.send('PUT', '', {}, limit)
           return write()
         })
-        if (isVersioned && !hasVersion && (await enableVersioning(bucket, limit)))
-          if (!(await write()).hasVersion) throw new Error('does not keep versions yet')
+        if (isVersioned && !hasVersion && (await enableVersioning(bucket, awaitsVersions, limit)))
+          if (!(await write()).hasVersion && awaitsVersions)
+            throw new Error('does not keep versions yet')
         if ((await bucket.get(key, limit))?.content !== node.name)
           throw new Error('does not return the object that it wrote')
       },
@@ -91,12 +101,16 @@ export const checkNode = async (
 }
 
 /** Returns false if the store has no versions. */
-const enableVersioning = async (bucket: Bucket, signal: AbortSignal): Promise<boolean> => {
+const enableVersioning = async (
+  bucket: Bucket,
+  isExpected: boolean,
+  signal: AbortSignal,
+): Promise<boolean> => {
   try {
     await bucket.send('PUT', '', { query: { versioning: '' }, body: VERSIONING }, signal)
     return true
   } catch (error) {
-    if (hasCode(error, 'NotImplemented')) return false
+    if (hasCode(error, 'NotImplemented') || (error instanceof S3Error && !isExpected)) return false
     throw error
   }
 }
@@ -116,7 +130,7 @@ export const removeBuckets = async (node: ClusterNode, access: Access): Promise<
 const removeBucket = async (bucket: Bucket, signal: AbortSignal): Promise<void> => {
   const list = (what: 'objects' | 'versions') => bucket.list(what, '', 1000, signal)
   const listed = await list(bucket.isVersioned ? 'versions' : 'objects').catch((error: unknown) => {
-    if (hasCode(error, 'NotImplemented')) return list('objects')
+    if (error instanceof S3Error && !hasCode(error, 'NoSuchBucket')) return list('objects')
     throw error
   })
   for (const { key, version } of listed)
