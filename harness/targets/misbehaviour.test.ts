@@ -58,9 +58,16 @@ test.each(['die', 'hang'])(
   },
 )
 
-test('a node that answers no client leaves the run without a verdict', async () => {
-  expect((await runProgram('mute-n1', '2')).exitCode).toBe(2)
-  expect(readVerdict().reasons.map(({ code }) => code)).toContain('not-recovered')
+test('a node that answers no client is a violation on virtual time, and leaves a run in real time without a verdict', async () => {
+  const { exitCode, stdout } = await runProgram('mute-n1', '2')
+  const { anomalies, reasons } = readVerdict()
+  if (stdout.replaceAll(/\s+/g, ' ').includes('on virtual time'))
+    expect([exitCode, anomalies[0]?.node]).toEqual([1, 'n1'])
+  else
+    expect([exitCode, reasons.map(({ code }) => code)]).toEqual([
+      2,
+      expect.arrayContaining(['not-recovered']),
+    ])
 })
 
 test('a program that exits at startup is reported as not ready, with its exception', async () => {

@@ -14,6 +14,9 @@
 //   assertion      reports a failed assertion at its first write, as an Antithesis SDK would
 //   garbage        answers every third read without a value
 //   garbage-code   answers every third read with an error whose code is a string
+//   slow           answers after 100 ms
+//   chatty         sends a message to itself for each request
+//   flaky          refuses every third request
 //   print-garbage  prints a line that is not a message at the 21st request
 //
 // An argument that starts with "@" names a file that contains the mode, so that one command can change its behaviour.
@@ -29,7 +32,7 @@ const HEALTHY_REQUESTS = 20
 const errors = { unavailable: 11, missingKey: 20, otherValue: 22 }
 
 const values = new Map()
-const counts = { requests: 0, reads: 0, writes: 0 }
+const counts = { offers: 0, requests: 0, reads: 0, writes: 0 }
 
 const error = (code) => ({ type: 'error', code })
 
@@ -60,6 +63,7 @@ const failAssertion = () => {
 /** @returns the fields of the answer; undefined for no answer */
 const answer = (body) => {
   if (body.type === 'init') return {}
+  if (mode === 'flaky' && ++counts.offers % 3 === 0) return error(errors.unavailable)
   if (mode === 'refuse') return error(errors.unavailable)
   if (mode === 'refuse-writes' && body.type !== 'read') return error(errors.unavailable)
   if (++counts.requests > HEALTHY_REQUESTS) {
@@ -77,8 +81,12 @@ const answer = (body) => {
 createInterface({ input: process.stdin }).on('line', (line) => {
   const { src, dest, body } = JSON.parse(line)
   if (mode === 'mute-n1' && dest === 'n1' && body.type !== 'init') return
+  if (src === dest) return
+  if (mode === 'chatty') console.log(JSON.stringify({ src: dest, dest, body: { type: 'gossip' } }))
   const fields = answer(body)
   if (fields === undefined) return
   const reply = { type: `${body.type}_ok`, in_reply_to: body.msg_id, ...fields }
-  console.log(JSON.stringify({ src: dest, dest: src, body: reply }))
+  const send = () => console.log(JSON.stringify({ src: dest, dest: src, body: reply }))
+  if (mode === 'slow') setTimeout(send, 100)
+  else send()
 })

@@ -11,7 +11,6 @@ import type { LockstepDisks } from './disks.ts'
 import { type Lockstep, type LockstepRun, lockstepEnvironment } from './environment.ts'
 import { createSupervisedFaults } from './faults.ts'
 import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'
-import { blamesSandbox } from './sandbox-crashes.ts'
 
 /**
  * A message reaches a node this long after its delivery, as through a real pipe. Without a delay, two nodes that answer each
@@ -64,12 +63,6 @@ class LockstepHost implements ProgramHost {
   readonly clock: Clock
   readonly contact: ContactMonitor
   readonly facts: ProgramHost['facts']
-  readonly giveUp = (reason: string): void => this.lockstep.giveUp(reason)
-  readonly blamesSandbox = (message: string): boolean =>
-    blamesSandbox(
-      message,
-      Object.keys(process.env).filter((name) => !(name in this.sandbox.env)),
-    )
   readonly sandboxHint =
     'on virtual time, a program has no network, a private /tmp, few environment variables and no relative paths out of its project; ' +
     'if it needs more, use --backend programs'
@@ -154,6 +147,7 @@ class LockstepHost implements ProgramHost {
       pid: tree.id,
       countUnreadBytes: () => tree.backlogBytes,
       write: (text) => this.clock.after(INPUT_DELAY_NS, () => tree.write(Buffer.from(text))),
+      closeInput: () => this.clock.after(INPUT_DELAY_NS, () => tree.closeInput()),
       terminate: () => tree.signal('SIGTERM'),
       kill: () => tree.signal('SIGKILL'),
       pause: () => setPaused(true),

@@ -29,6 +29,7 @@ export const COMMANDS = {
   bind: { source: 'text', target: 'text' },
   start: { id: 'integer', ...NODE, folder: 'text', argv: 'texts', env: 'texts' },
   input: { ...TREE, bytes: 'bytes' },
+  close_input: TREE,
   signal: { ...TREE, signal: 'integer' },
   signal_process: { pid: 'integer', signal: 'integer' },
   pause: { ...TREE, isPaused: 'flag' },

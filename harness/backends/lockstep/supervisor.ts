@@ -59,6 +59,8 @@ export interface ProcessTree {
   /** The input that does not fit into the process tree's pipe yet. */
   readonly backlogBytes: number
   write(bytes: Buffer): void
+  /** Ends the input. What does not fit into the pipe yet is dropped. */
+  closeInput(): void
   signal(name: NodeJS.Signals): void
   setPaused(isPaused: boolean): void
 }
@@ -175,6 +177,7 @@ export class Supervisor implements Companion {
         return state.backlogBytes
       },
       write: (bytes) => this.send('input', { tree: id, bytes }),
+      closeInput: () => this.send('close_input', { tree: id }),
       signal: (name) => this.send('signal', { tree: id, signal: findSignalNumber(name) }),
       setPaused: (isPaused) => this.send('pause', { tree: id, isPaused }),
     }

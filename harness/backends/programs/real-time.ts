@@ -95,6 +95,7 @@ class RealTimeHost implements ProgramHost {
       pid: child.pid,
       countUnreadBytes: () => child.stdin.writableLength,
       write: (text) => child.stdin.write(text),
+      closeInput: () => child.stdin.end(),
       terminate: () => terminateGracefully(child),
       kill: () => killTree(child),
       pause: () => signalTree(child, 'SIGSTOP'),

@@ -22,7 +22,14 @@ SERVE(bind) { bind_into_sandbox(in.source, in.target); }
 SERVE(start) { start_tree(in.id, in.node, in.argv, in.env, in.folder); }
 
 SERVE(input) {
-  if (in.tree) append(&in.tree->backlog, in.bytes.data, in.bytes.size);
+  if (in.tree && in.tree->input >= 0) append(&in.tree->backlog, in.bytes.data, in.bytes.size);
+}
+
+SERVE(close_input) {
+  if (!in.tree) return;
+  close(in.tree->input);
+  in.tree->input = -1;
+  in.tree->backlog.size = 0;
 }
 
 SERVE(signal) {

@@ -93,7 +93,7 @@ typedef struct Tree {
   int status; /* of the first process as from `waitpid`, or -1 while it runs */
   bool is_paused;
   uint64_t random; /* the state of the generator behind `getrandom` and /dev/urandom */
-  int input;       /* the write end of its standard input */
+  int input;       /* the write end of its standard input, or -1 */
   Bytes backlog;   /* input that does not fit into the pipe yet */
   size_t reported_backlog;
   int outputs[2]; /* the read ends of its standard output and error, to keep the pipes open */

@@ -27,6 +27,8 @@ export interface ProgramProcess {
   /** The input that waits for the program to read it. */
   countUnreadBytes(): number
   write(text: string): void
+  /** Ends the program's input, which many programs take as a request to exit. */
+  closeInput(): void
   /** Asks the program to exit. */
   terminate(): void
   kill(): void
@@ -44,10 +46,6 @@ export interface ProgramHost {
   readonly contact?: ContactMonitor
   /** Names what a program lacks on this host. It follows the message about a node that may have failed for that reason. */
   readonly sandboxHint?: string
-  /** Whether the message about a node's failure mentions something that programs lack on this host. */
-  readonly blamesSandbox?: (message: string) => boolean
-  /** Ends the run without a verdict. Absent if programs see the whole machine. */
-  readonly giveUp?: (reason: string) => void
   /** The listener gets a new seed if the run branches. */
   onBranch?(listener: (seed: number) => void): void
   /** The load per core. Absent if the load cannot affect a run. */

@@ -27,6 +27,9 @@ const MAX_HELD_MESSAGES = 10_000
 /** A partial line counts as unfinished if the node has printed no whole line for this long. */
 const PRINTING_MS = 500
 
+/** How long a program has to exit after its input has ended. */
+const END_OF_INPUT_MS = 200
+
 export class ProgramNode {
   readonly errors = new ErrorOutput()
   /** Whether the current process has answered `init`. */
@@ -35,6 +38,8 @@ export class ProgramNode {
   private ended = Promise.resolve()
   /** Whether schism is stopping the process. Its further messages are ignored. */
   private isEnding = false
+  /** Whether the process has just lost its input. An error about that is no fault of the program. */
+  private isMuted = false
   private unfinished = ''
   private lastLine = ''
   private printedAt = 0
@@ -72,6 +77,7 @@ export class ProgramNode {
       this.child = host.start(this.name, {
         onOutput: (text) => this.read(text),
         onErrorOutput: (text) => {
+          if (this.isMuted) return
           for (const line of this.errors.add(text, host.clock.now())) printed(this.name, line)
         },
         onStartFailure: (reason) => this.fail(`cannot be started: ${reason}`),
@@ -99,6 +105,20 @@ export class ProgramNode {
     else if (this.held.length < MAX_HELD_MESSAGES) this.held.push(message)
     else return 'node has not started yet'
     return undefined
+  }
+
+  /**
+   * Ends the input, and waits a moment. A program that returns from its main loop then flushes its buffers, which may hold
+   * failed assertions. SIGTERM would discard them.
+   */
+  async closeInput(): Promise<void> {
+    this.isEnding = true
+    this.isMuted = true
+    this.child?.closeInput()
+    const exited = new AbortController()
+    void this.ended.then(() => exited.abort())
+    await sleep(this.context.host.clock, milliseconds(END_OF_INPUT_MS), exited.signal)
+    this.isMuted = false
   }
 
   /** Asks the process to exit, and kills it after the grace period. With no grace period, kills it at once. */

@@ -151,13 +151,14 @@ class ProcessCluster {
   }
 
   private reportFailure(observation: Observation, message: string): void {
-    const { sandboxHint, giveUp, blamesSandbox } = this.host
+    const { sandboxHint } = this.host
     const hinted = sandboxHint === undefined ? message : `${message}; ${sandboxHint}`
     if (this.observe === undefined) this.failure ??= new EnvironmentError(hinted, 'not-ready')
-    // A correct program would crash in the same way if the sandbox hides what it needs.
-    else if (giveUp !== undefined && blamesSandbox?.(message))
-      giveUp(`${message}; the sandbox may have caused that`)
-    else this.observe(observation)
+    else {
+      this.observe(observation)
+      if (sandboxHint !== undefined && observation.kind === 'exit')
+        this.observe({ kind: 'warning', message: sandboxHint })
+    }
   }
 
   private async awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void> {
@@ -271,6 +272,7 @@ class ProcessCluster {
     const mistakes = this.router.close()
     // Skip the warnings if a node failed: the run was cut short, so unanswered requests are expected.
     if (this.hasFailed) return
+    await Promise.all(this.all.map((node) => node.closeInput()))
     const endings = await Promise.all(this.all.map((node) => node.end(GRACE_MS)))
     // Windows can only close the program's input, and a program is not required to exit on that.
     const ignoredSigterm = this.all.find((_, nth) => hasSignals && endings[nth]!.by === 'killed')
