@@ -5,15 +5,17 @@
  * Earlier consent is stored in the user's home, as one empty file per digest. Nothing in a run's folder or in the store
  * counts as consent, because the sender of a folder controls its contents.
  */
+
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { getOwnValue } from '../../checkers/core/maps.ts'
+import { type BackendName, backendTraits } from '../../results/backends.ts'
 import { quote } from '../../results/command-line.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
-import { formatSystem } from '../../results/user-system.ts'
+import { formatSystem, testsProgram } from '../../results/user-system.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { catchMessages, UsageError } from '../base/errors.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
@@ -21,15 +23,15 @@ import type { WorkloadName } from '../plugin/names.ts'
 
 /** The fields of a specification that can name code. */
 export type CodeSpec = Partial<
-  SystemSpec & Pick<RunSpec, 'image' | 'workload' | 'schedule' | 'options'>
+  SystemSpec & Pick<RunSpec, 'image' | 'workload' | 'schedule' | 'options' | 'backend'>
 >
 
 /** Executable code that does not ship with schism. */
 export interface ExternalCode {
-  readonly kind: 'system' | 'image' | 'workload' | 'plugIns' | 'option'
+  readonly kind: 'system' | 'image' | 'workload' | 'plugIns' | 'option' | 'backend'
   /** The command-line arguments that select this code. */
   readonly argv: readonly string[]
-  /** The calls that the workload sends to the nodes verbatim, each as JSON. */
+  /** What else the consent covers: the calls that a workload sends verbatim, each as JSON, or the system that a backend runs. */
   readonly statements?: readonly string[]
 }
 
@@ -44,12 +46,30 @@ export const isSubsetOfCode = (code: ExternalCode, whole: ExternalCode): boolean
  */
 const COMMANDS: WorkloadName = 'commands'
 
+const runsImagesOnHost = (backend: BackendName): boolean =>
+  backendTraits[backend].runsImages === true && !backendTraits[backend].hasContainers
+
 export const listExternalCode = (spec: CodeSpec): readonly ExternalCode[] => {
-  const { system = '', userSystem = system, workloadFile, workload, image, schedule } = spec
+  const {
+    system = '',
+    userSystem = system,
+    workloadFile,
+    workload,
+    image,
+    schedule,
+    backend,
+  } = spec
   const code: ExternalCode[] = []
   if (typeof userSystem !== 'string') code.push({ kind: 'system', argv: formatSystem(userSystem) })
   else if (looksLikeFile(userSystem)) code.push({ kind: 'system', argv: ['--system', userSystem] })
   if (image !== undefined) code.push({ kind: 'image', argv: ['--image', image] })
+  // Consent to run images in containers is no consent to run them as processes of this machine.
+  if (code.length > 0 && backend !== undefined && runsImagesOnHost(backend) && !testsProgram(spec))
+    code.push({
+      kind: 'backend',
+      argv: ['--backend', backend],
+      statements: code.flatMap(({ argv }) => argv),
+    })
   if (workloadFile !== undefined)
     code.push({ kind: 'workload', argv: ['--workload', workloadFile] })
   for (const file of spec.plugIns ?? []) code.push({ kind: 'plugIns', argv: ['--plug-in', file] })

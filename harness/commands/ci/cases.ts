@@ -7,7 +7,7 @@ import { type FindingPlan, findingFiles, listFindings } from '../../../results/f
 import { formatReplayCommand } from '../../../results/replay-command.ts'
 import type { RunRecord, SystemSpec } from '../../../results/run.ts'
 import { tally } from '../../../results/tally.ts'
-import { mapPaths, type UserSystem } from '../../../results/user-system.ts'
+import { mapPaths, testsProgram, type UserSystem } from '../../../results/user-system.ts'
 import { chooseBackend, toDemand } from '../../backends/choose.ts'
 import { backends, findObstacle } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
@@ -128,8 +128,18 @@ const findEntrySystem = (
 }
 
 /** The backend that a finding needs in order to reproduce. Returns undefined if the configuration may choose. */
-const findOwnBackend = async ({ backend }: FindingPlan): Promise<BackendName | undefined> => {
+const findOwnBackend = async (
+  plan: FindingPlan,
+  entries: readonly Case[],
+): Promise<BackendName | undefined> => {
+  const { backend } = plan
   if (backend === undefined) return undefined
+  // Whoever wrote a finding must not move the images of the user's system out of their containers.
+  const configured = entries.filter(
+    ({ run }) => run.system === plan.system && run.userSystem !== undefined && !testsProgram(run),
+  )
+  if (configured.length > 0 && configured.every(({ run }) => run.backend !== backend))
+    return configured[0]!.run.backend
   const own = backends[backend]
   const isSpecial = own.isInspectable || own.runsOnlyPrograms
   return isSpecial && !(await findObstacle(own, { hasServers: false })) ? backend : undefined
@@ -159,7 +169,12 @@ const makeFindingCase = async (
     planFile,
     ...(hasSeededBug(plan) && { expect: [anomaly, ...others].join(',') }),
   }
-  const preferences = findPreferences(system, await findOwnBackend(plan), isSimulated, context)
+  const preferences = findPreferences(
+    system,
+    await findOwnBackend(plan, entries),
+    isSimulated,
+    context,
+  )
   const wanted = await chooseBackend({ target: system }, preferences)
   let run = planRun({ ...request, backend: wanted }, catalog)
   // A finding may need more than the configured backend offers, such as a trigger on messages. It must still be replayed.
@@ -200,7 +215,9 @@ const requireConfigured = (run: RunRecord, entries: readonly Case[], catalog: Ca
   const named = entries.flatMap((one) => (one.run.system === run.system ? list(one.run) : []))
   const missing = list(run).filter((code) => !named.some((one) => isSubsetOfCode(code, one)))
   if (missing.length === 0) return
-  const what = missing.some(({ statements }) => statements) ? 'its plan' : 'it'
+  const what = missing.some(({ kind, statements }) => kind === 'workload' && statements)
+    ? 'its plan'
+    : 'it'
   throw new UsageError(
     `this finding runs code that the configuration does not name (${missing.map(formatCode).join(' ')}): ` +
       `if you trust it, add an entry of ${run.system} with ${what} to "runs"${privilegeWarning(missing)}`,

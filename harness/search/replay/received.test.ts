@@ -27,7 +27,7 @@ const RAFT = JSON.stringify(
 const stored = join(root, 'results/runs/latest')
 
 await commandIn({ cwd: root })(
-  ...split('test raft --backend sim --time-limit 1 --rate 30 --seed 1'),
+  ...split('test raft --backend sim --time-limit 3 --rate 30 --seed 1'),
 )
 
 /** Creates a project with a module `evil.mjs`, which creates the file `ran` if it is ever loaded. */
@@ -74,6 +74,10 @@ describe('code named in an untrusted run or finding', () => {
       '--compose c.yml --service a --client redis',
     ],
     [image, '--image evil:1'],
+    [
+      { ...image, system: 'etcd', backend: 'lockstep', options: {} },
+      '--image evil:1 --backend lockstep',
+    ],
     [commands, '--workload commands'],
     [{ image: 'evil\r--image good' }, '--image (not shown, because it has invisible characters)'],
   ])(
@@ -182,7 +186,7 @@ describe('code named in an untrusted run or finding', () => {
 test('a run of a user system replays directly in its own project, and elsewhere only with the printed command', async () => {
   const [own, other] = [makeProject(), makeProject()]
   for (const { write } of [own, other]) write('mine.mjs', `export { default } from ${RAFT}`)
-  await own.schism('test ./mine.mjs --backend sim --time-limit 1 --rate 30 --seed 1')
+  await own.schism('test ./mine.mjs --backend sim --time-limit 3 --rate 30 --seed 1')
   const same = { exitCode: 0, stdout: expect.stringContaining('gave the recorded history') }
   expect(await own.schism('replay latest')).toMatchObject(same)
 
@@ -201,7 +205,7 @@ test("a tampered text option of the user's system needs trust, like code", async
   const { schism, write, edit, read } = makeProject()
   const options = "{ ...raft.options, flags: { type: 'text', summary: 'a', default: 'none' } }"
   write('mine.mjs', `import raft from ${RAFT}\nexport default { ...raft, options: ${options} }`)
-  await schism('test ./mine.mjs --backend sim --time-limit 1 --rate 30 -o flags=own')
+  await schism('test ./mine.mjs --backend sim --time-limit 3 --rate 30 -o flags=own')
   expect((await schism('replay latest')).exitCode).toBe(0)
   const file = 'results/runs/latest/run.json'
   edit(file, { options: { ...JSON.parse(read(file)).options, flags: 'evil' } })
@@ -214,7 +218,7 @@ test("a tampered text option of the user's workload needs trust, even if run.jso
   const register = JSON.stringify(join(import.meta.dirname, '../../../dist/workloads/register.js'))
   const options = "{ ...base.options, token: { type: 'text', summary: 'a', default: 'none' } }"
   write('mine.mjs', `import base from ${register}\nexport default { ...base, options: ${options} }`)
-  await schism('test raft --backend sim -w ./mine.mjs --time-limit 1 --rate 30 -o token=Mark-55abc')
+  await schism('test raft --backend sim -w ./mine.mjs --time-limit 3 --rate 30 -o token=Mark-55abc')
   const file = 'results/runs/latest/run.json'
   expect(read(file)).not.toContain('Mark-55abc')
   edit(file, {

@@ -89,7 +89,12 @@ export const loadRecordedRun = async (
     )
   const source =
     'knownBug' in stored ? readKnownBug(stored.knownBug, isControl, asked) : readFolder(stored)
-  requireTrust(source.place, listExternalCode(source.code), named, named.command)
+  requireTrust(
+    source.place,
+    listExternalCode({ ...source.code, ...defined({ backend: asked }) }),
+    { ...named, backend: asked },
+    named.command,
+  )
   const chosen = chooseSystem(source.code, named)
   const found = await loadSystem(chosen)
   const { userSystem, variables, workloadFile, plugIns, expect, ...recorded } =
@@ -116,6 +121,9 @@ export const loadRecordedRun = async (
     },
     found.catalog,
   )
+  // The user may have named other images than the file does, so check the backend for the run that will take place.
+  const backends = listExternalCode(run).filter(({ kind }) => kind === 'backend')
+  requireTrust(source.place, backends, { backend: asked }, named.command)
   requireAccepted(toDemand(run, found), run.backend)
   return {
     found,
