@@ -105,7 +105,8 @@ export interface System<O extends Options = Options> {
   readonly hasAllInDataFolder?: true
   /**
    * How many nodes may lose their disks before the others have restored the data. 0 means that the system guarantees nothing
-   * after a disk loss. Default: a minority of the nodes in each role.
+   * after a disk loss. Default: a minority of the nodes in each role. Hunts of your own system delete no data unless
+   * this is positive.
    */
   readonly spareDisks?: number
   /** Random faults are as in Maelstrom: they leave the links of clients alone, and partitions are long. */

@@ -70,19 +70,24 @@ const CONTAINER_STORM_S = { from: 0.5, to: 6 }
 
 /**
  * The faults that a hunt may draw for a system. Version changes happen only on request, because they would find another
- * version's bugs. File damage is left out if the system cannot restore the files from another node.
+ * version's bugs. File damage is left out if the system cannot restore the files from another node. A user's system
+ * keeps its data unless the user says that it survives a loss: many start a new cluster if they find an empty folder.
  */
 export const possibleFaults = (
-  { abilities: given, nodes }: Hunt,
+  { abilities: given, nodes, userSystem, faults: named = [] }: Hunt,
   system: System,
   catalog: Catalog,
 ): readonly string[] => {
   const abilities = new Set(given ?? backends.sim.listAbilities({}))
   abilities.delete('versions')
   if ((nodes ?? system.sizes.default) === 1 || system.spareDisks === 0) abilities.delete('files')
-  return [...catalog.faults].flatMap(([name, { needs }]: [string, Fault]) =>
-    needs.every((need) => abilities.has(need)) && hasAll(system, needs) ? [name] : [],
-  )
+  const mayLoseData = userSystem === undefined || (system.spareDisks ?? 0) > 0
+  return [...catalog.faults].flatMap(([name, { needs, harm }]: [string, Fault]) => {
+    const isTolerated = harm !== 'deletes-data' || mayLoseData || named.includes(name)
+    return isTolerated && needs.every((need) => abilities.has(need)) && hasAll(system, needs)
+      ? [name]
+      : []
+  })
 }
 
 const hasAll = (system: System, needs: readonly string[]): boolean =>

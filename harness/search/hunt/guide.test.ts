@@ -70,6 +70,19 @@ const onVirtualTime: Hunt = {
   abilities: backends.lockstep.listAbilities({}),
 }
 
+test("a hunt deletes the data of a user's system only if the user allows it", () => {
+  const own: Hunt = { ...target, abilities: Object.keys(abilities), userSystem: './mine.ts' }
+  const listDeleting = (hunt: Hunt, system = etcd) =>
+    possibleFaults(hunt, system, catalog).filter(
+      (name) => catalog.faults.get(name)!.harm === 'deletes-data',
+    )
+  expect(listDeleting(own, { ...etcd, spareDisks: 0 })).toEqual([])
+  const { spareDisks: _, ...silent } = etcd
+  expect(listDeleting(own, silent)).toEqual([])
+  expect(listDeleting({ ...own, faults: ['wipe'] }, silent)).toEqual(['wipe'])
+  expect(listDeleting(own, { ...etcd, spareDisks: 1 })).toContain('wipe')
+})
+
 test('the first runs try each fault once', () => {
   const guide = new CoverageGuide(onVirtualTime, catalog)
   const runs = seeds.slice(0, 18).map((seed) => guide.planNext(seed))
