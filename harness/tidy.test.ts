@@ -264,6 +264,7 @@ const checkerFloors = [
   'core',
   'shared',
   'models',
+  'rules',
   'run',
   'strong-consistency',
   'weak-consistency',

@@ -37,6 +37,7 @@ export default defineNodeFault({
   },
   observe: awaitBreakpoints,
   remark: remarkOnBreakpoints,
+  firesLater: true,
   async heal(cluster) {
     await cluster.breakpoints.clear(['crash', 'power-failure'])
     await startNodes(cluster)

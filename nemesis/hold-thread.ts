@@ -29,6 +29,7 @@ export default defineNodeFault({
   },
   observe: awaitBreakpoints,
   remark: remarkOnBreakpoints,
+  firesLater: true,
   heal: (cluster) => cluster.breakpoints.clear(['hold']),
   healed: (cluster, injection) => checkBreakpoints(cluster, injection, false),
 })

@@ -94,6 +94,7 @@ export const specifyKnownBug = (bug: KnownBug, isControl: boolean, backend?: Bac
   return {
     system: bug.system,
     ...bug.parameters,
+    title: { text: bug.title, anomaly: bug.anomaly },
     seed: variant?.seed ?? 1,
     systemVersion: (isControl && bug.control) || bug.affected,
     options: { ...bug.options, ...(isControl && bug.workaround) },

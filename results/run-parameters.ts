@@ -54,7 +54,7 @@ export const runParameters = {
   promise: {
     type: 'text',
     summary: 'guarantee to check, such as linearizable, eventual or snapshot-isolation',
-    usually: "the vendor's; for your own system linearizable",
+    usually: "the vendor's; for your own system linearizable, or exactly-once for queues",
   },
   template: {
     type: 'text',
@@ -162,6 +162,11 @@ export const runParameters = {
     type: 'text',
     summary: 'container image to test, for all nodes or by node',
     usually: 'built from Debian packages',
+  },
+  acceptFailedRestart: {
+    type: 'flag',
+    summary: 'accept that your system refuses to start on files that a power failure has torn',
+    usually: 'a violation',
   },
   assertions: {
     type: 'choice',

@@ -32,6 +32,10 @@ export const runSpec = z.object({
     .record(z.string(), z.string())
     .describe('options of the system and the workload, defaults included'),
   schedule,
+  title: z
+    .object({ text: z.string(), anomaly: z.string().exactOptional() })
+    .exactOptional()
+    .describe('headline of a known bug or a plan, and the type of the anomaly that it describes'),
 })
 export type RunSpec = z.infer<typeof runSpec>
 

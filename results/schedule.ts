@@ -133,6 +133,8 @@ export type PlannedCall = z.infer<typeof plannedCall>
 /** A fault schedule, as `--plan FILE` reads it and `run.json` keeps it. */
 export const schedule = z.strictObject({
   system: z.string().exactOptional(),
+  /** What goes wrong if the plan finds its bug. It becomes the headline of the violation. */
+  title: z.string().exactOptional(),
   quiet: z.array(quietWindow).exactOptional(),
   /** In a simulation, latencies and timeouts depend on the seed and the time, not on earlier events. The minimizer sets this. */
   randomness: z.literal('by-time').exactOptional(),

@@ -45,6 +45,8 @@ export type Stats = Readonly<Record<string, number | string>>
 export const unknownCodes = [
   /** The history could not have shown a violation, for example because no client ever read. */
   'vacuous',
+  /** The run never reached the situation that tests one of its main rules. */
+  'rule-not-tested',
   /** A kind of operation never succeeded. */
   'too-few-operations',
   /** The final reads did not start, did not complete, or were not answered. */
@@ -86,6 +88,39 @@ export type Verdict = {
     }
 )
 
+/** Something that must happen in a history before the history can show that a rule holds. */
+export interface Situation {
+  /** A noun phrase: "a compare-and-set whose condition was false". */
+  readonly text: string
+  /** Set if it takes two clients. A run with one client does not require it, unless that is the workload's whole purpose. */
+  readonly needsTwoClients?: true
+  /**
+   * Counts how often it occurred. Undefined if the rule does not apply to such a history, as a rule about removes does not
+   * apply to registers.
+   * @param stats the numbers in the checker's verdict
+   */
+  count(history: History, stats: Stats): number | undefined
+}
+
+/** One sentence of a promise. */
+export interface Rule {
+  /** Unique among the rules of its checker. */
+  readonly name: string
+  /** What the rule promises: "a cancelled job does not run again". */
+  readonly says: string
+  /** The headline of a violation, without its subject, which is the system: "ran a cancelled job". */
+  readonly broken: string | ((anomaly: Anomaly, stats: Stats) => string)
+  /** The paper, specification or analysis that states the rule. */
+  readonly source: string
+  readonly situation: Situation
+  /** The types of the anomalies that break it, or a test. The first rule that fits gets an anomaly. Default: its name. */
+  readonly anomalies?: readonly string[] | ((anomaly: Anomaly, history: History) => boolean)
+  /** A run that never tested a main rule is unknown. */
+  readonly isMain?: true
+  /** Set if the rule follows from the promised consistency model. Only then does a violation quote that promise. */
+  readonly isOfModel?: true
+}
+
 /** The time and memory budget of a check. A checker polls it between steps and returns `unknown` once it is exceeded. */
 export interface Limits {
   /**
@@ -125,6 +160,8 @@ export interface Checker<C extends Call = Call> {
   (history: History<C>, limits: Limits): Verdict
   /** The sequential model that the checker uses, if it has one. */
   readonly model?: Model
+  /** The rules that it checks. A verdict lists each of them as held, broken or not tested. */
+  readonly rules?: readonly Rule[]
 }
 
 /** The state before the first operation: `initial` applies to every key, and `initials` overrides it for single keys. */

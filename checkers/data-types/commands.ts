@@ -8,6 +8,8 @@ import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import type { HistoryEvent } from '../core/history/history.ts'
 import { getOwnValue } from '../core/maps.ts'
 import { NotInModel } from '../core/model.ts'
+import { withRules } from '../core/rule.ts'
+import { scriptRules } from '../rules/invariants.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
 
 interface Command {
@@ -16,33 +18,47 @@ interface Command {
   readonly answer?: unknown
 }
 
-export const commandsChecker: Checker = defineChecker('commands', (history, meter) => {
-  const wrong: Anomaly[] = []
-  let compared = 0
-  let unanswered = 0
-  for (const { invoke, completion, outcome } of history.operations()) {
-    meter.step()
-    if (invoke.f !== 'command')
-      throw new NotInModel(`operation ${invoke.index}: f ${invoke.f}: expected command`)
-    if (readCommand(invoke).expect === undefined) continue
-    if (outcome !== 'ok') {
-      unanswered++
-      continue
+export const commandsChecker: Checker = withRules(
+  Object.values(scriptRules),
+  defineChecker('commands', (history, meter) => {
+    const wrong: Anomaly[] = []
+    let compared = 0
+    let unanswered = 0
+    /** The first command without an expected answer that did not succeed. It may have had to set something up. */
+    let failed: string | undefined
+    for (const { invoke, completion, outcome } of history.operations()) {
+      meter.step()
+      if (invoke.f !== 'command')
+        throw new NotInModel(`operation ${invoke.index}: f ${invoke.f}: expected command`)
+      if (readCommand(invoke).expect === undefined) {
+        if (outcome !== 'ok' && wrong.length === 0)
+          failed ??= `operation ${invoke.index} (${completion?.error ?? 'no answer'})`
+        continue
+      }
+      if (outcome !== 'ok') {
+        unanswered++
+        continue
+      }
+      compared++
+      const { send, answer, expect } = readCommand(completion!)
+      const difference = findDifference(answer, expect)
+      if (difference !== undefined) wrong.push(formatAnomaly(invoke.index, send, difference))
     }
-    compared++
-    const { send, answer, expect } = readCommand(completion!)
-    const difference = findDifference(answer, expect)
-    if (difference !== undefined) wrong.push(formatAnomaly(invoke.index, send, difference))
-  }
-  const unknownReason =
-    unanswered === 0 ? undefined : `${unanswered} commands with an expected answer have none`
-  return makeVerdict(
-    wrong,
-    [unknownReason],
-    { compared, wrong: wrong.length },
-    compared === 0 ? 'no command has an expected answer' : undefined,
-  )
-})
+    const unknownReason =
+      unanswered === 0 ? undefined : `${unanswered} commands with an expected answer have none`
+    const verdict = makeVerdict(
+      wrong,
+      [unknownReason],
+      { compared, wrong: wrong.length },
+      compared === 0 ? 'no command has an expected answer' : undefined,
+    )
+    if (verdict.valid !== false || failed === undefined) return verdict
+    return {
+      ...verdict,
+      notes: [`an earlier command did not succeed, which may explain the answer: ${failed}`],
+    }
+  }),
+)
 
 const readCommand = ({ index, value }: HistoryEvent): Command => {
   if (typeof value === 'object' && value !== null) return value as Command

@@ -11,8 +11,11 @@
  *
  * O(reads × changes).
  */
+
 import type { Checker, CheckerPlugin } from '../core/checker.ts'
 import type { Key } from '../core/history/history.ts'
+import { withRules } from '../core/rule.ts'
+import { deliveryRules } from '../rules/messages.ts'
 import { defineOptions } from '../shared/checker-options.ts'
 import { graceOption } from '../shared/lifetime.ts'
 import {
@@ -43,55 +46,60 @@ export interface DeliveryOptions {
 }
 
 export const createDeliveryChecker = (options: DeliveryOptions): Checker =>
-  defineRuleChecker<DeliveryCall>(
-    'delivery',
-    {
-      commit: ['{id}', ({ id }) => id !== undefined],
-      read: [
-        '{delivered: […], committed: […]}',
-        ({ delivered, committed }) => [delivered, committed].every(Array.isArray),
-      ],
-    },
-    (aggregate) => {
-      const { reads, updates, report, name, precedes, isOverdue } = aggregate
-      const commits = new Map(updates.map((one) => [one.value.id, one]))
-      if (commits.size < updates.length) return 'two commits have the same id'
-      const known = findCommitEvidence(aggregate)
-      for (const read of reads) {
-        checkRead(aggregate, read, commits, options)
-        const committed = new Set(read.value.committed)
+  withRules(
+    Object.values(deliveryRules),
+    defineRuleChecker<DeliveryCall>(
+      'delivery',
+      {
+        commit: ['{id}', ({ id }) => id !== undefined],
+        read: [
+          '{delivered: […], committed: […]}',
+          ({ delivered, committed }) => [delivered, committed].every(Array.isArray),
+        ],
+      },
+      (aggregate) => {
+        const { reads, updates, report, name, precedes, isOverdue } = aggregate
+        const commits = new Map(updates.map((one) => [one.value.id, one]))
+        if (commits.size < updates.length) return 'two commits have the same id'
+        const known = findCommitEvidence(aggregate)
+        aggregate.count('committed', known.length)
+        aggregate.count('failed', updates.filter(({ outcome }) => outcome === 'fail').length)
+        for (const read of reads) {
+          checkRead(aggregate, read, commits, options)
+          const committed = new Set(read.value.committed)
+          const [id, since] =
+            known.find(([id, since]) => !committed.has(id) && precedes(since, read)) ?? []
+          if (since)
+            report(
+              'lost',
+              `change ${id} was committed after ${name(since)}, and is missing from ${name(read)}`,
+              commits.get(id!),
+              since,
+              read,
+            )
+        }
+        const last = reads.at(-1)
+        const delivered = new Set(
+          reads.flatMap((read) => (precedes(read, last!) ? [] : read.value.delivered)),
+        )
+        const waiting = known.filter(([id]) => !delivered.has(id))
         const [id, since] =
-          known.find(([id, since]) => !committed.has(id) && precedes(since, read)) ?? []
-        if (since)
+          waiting.find(([, since]) => last && isOverdue(since, last, options.graceMs)) ?? []
+        if (since) {
+          const late = `more than ${options.graceMs / 1000} s after its commit and the last fault`
           report(
-            'lost',
-            `change ${id} was committed after ${name(since)}, and is missing from ${name(read)}`,
+            'undelivered',
+            `${name(last!)} found change ${id} still not delivered, ${late}`,
             commits.get(id!),
             since,
-            read,
+            last,
           )
-      }
-      const last = reads.at(-1)
-      const delivered = new Set(
-        reads.flatMap((read) => (precedes(read, last!) ? [] : read.value.delivered)),
-      )
-      const waiting = known.filter(([id]) => !delivered.has(id))
-      const [id, since] =
-        waiting.find(([, since]) => last && isOverdue(since, last, options.graceMs)) ?? []
-      if (since) {
-        const late = `more than ${options.graceMs / 1000} s after its commit and the last fault`
-        report(
-          'undelivered',
-          `${name(last!)} found change ${id} still not delivered, ${late}`,
-          commits.get(id!),
-          since,
-          last,
-        )
-      }
-      return waiting.length === 0
-        ? undefined
-        : `no read shows whether change ${waiting[0]![0]} was delivered`
-    },
+        }
+        return waiting.length === 0
+          ? undefined
+          : `no read shows whether change ${waiting[0]![0]} was delivered`
+      },
+    ),
   )
 
 type Aggregate = RuleContext<DeliveryCall>

@@ -9,42 +9,48 @@
  * `two-leaders`: two observations name different leaders of one term. Each key, such as a shard, has terms of
  * its own. O(n).
  */
+
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, OK } from '../core/history/history.ts'
 import { type Primitive, primitive, show } from '../core/model.ts'
+import { withRules } from '../core/rule.ts'
+import { electionRules } from '../rules/invariants.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
 import { abbreviateList, makeAnomaly, pluralize } from '../shared/format.ts'
 
-export const electionSafetyChecker: Checker = defineChecker('election-safety', (history, meter) => {
-  const { type, process, value, partner, key } = history.columns
-  const leaders = new Map<string, Leader>()
-  const splits = new Map<string, TwoLeaders>()
-  let observed = 0
-  for (let position = 0; position < history.length; position++) {
-    meter.step()
-    const isObservation =
-      process[position] === NEMESIS ? type[position] !== INVOKE : type[position] === OK
-    if (!isObservation) continue
-    const start = process[position] === NEMESIS ? position : partner[position]!
-    for (const { term, leader } of readLeaders(value.at(position))) {
-      observed++
-      const termKey = `${key[start]} ${show(primitive(term))}`
-      const other = { name: primitive(leader), position: start }
-      const one = leaders.get(termKey)
-      if (one === undefined) leaders.set(termKey, other)
-      else if (one.name !== other.name && !splits.has(termKey))
-        splits.set(termKey, { term: show(primitive(term)), one, other })
+export const electionSafetyChecker: Checker = withRules(
+  [electionRules['two-leaders']],
+  defineChecker('election-safety', (history, meter) => {
+    const { type, process, value, partner, key } = history.columns
+    const leaders = new Map<string, Leader>()
+    const splits = new Map<string, TwoLeaders>()
+    let observed = 0
+    for (let position = 0; position < history.length; position++) {
+      meter.step()
+      const isObservation =
+        process[position] === NEMESIS ? type[position] !== INVOKE : type[position] === OK
+      if (!isObservation) continue
+      const start = process[position] === NEMESIS ? position : partner[position]!
+      for (const { term, leader } of readLeaders(value.at(position))) {
+        observed++
+        const termKey = `${key[start]} ${show(primitive(term))}`
+        const other = { name: primitive(leader), position: start }
+        const one = leaders.get(termKey)
+        if (one === undefined) leaders.set(termKey, other)
+        else if (one.name !== other.name && !splits.has(termKey))
+          splits.set(termKey, { term: show(primitive(term)), one, other })
+      }
+      meter.bytes = leaders.size * 200
     }
-    meter.bytes = leaders.size * 200
-  }
-  const stats = { observed, terms: leaders.size, twoLeaders: splits.size }
-  return makeVerdict(
-    [formatTwoLeaders(history, [...splits.values()])],
-    [],
-    stats,
-    observed === 0 ? 'no leader of a term was observed' : undefined,
-  )
-})
+    const stats = { observed, terms: leaders.size, twoLeaders: splits.size }
+    return makeVerdict(
+      [formatTwoLeaders(history, [...splits.values()])],
+      [],
+      stats,
+      observed === 0 ? 'no leader of a term was observed' : undefined,
+    )
+  }),
+)
 
 /** An observed leader, and the position of the observation. */
 interface Leader {

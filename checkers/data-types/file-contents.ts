@@ -12,9 +12,12 @@
  *
  * O(reads × cells × mutations of a cell).
  */
+
 import type { Checker, CheckerPlugin } from '../core/checker.ts'
 import type { Key } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
+import { withRules } from '../core/rule.ts'
+import { fileRules } from '../rules/invariants.ts'
 import { defineOptions } from '../shared/checker-options.ts'
 import { defineRuleChecker, type KeyOperation, type RuleContext } from '../shared/rules.ts'
 
@@ -45,29 +48,42 @@ const isMutation = ({ record, size, offset = 0 }: FileMutation): boolean =>
   [record, size, offset].every(Number.isSafeInteger)
 
 export const createFileContentsChecker = (options: FileOptions): Checker =>
-  defineRuleChecker<FileCall>(
-    'file-contents',
-    {
-      append: ['{record, size}', isMutation],
-      write: ['{record, size, offset}', (one: FileMutation) => isMutation(one) && 'offset' in one],
-      read: ['a list of cells', Array.isArray],
-    },
-    (file) => {
-      const byRecord = new Map(file.updates.map((one) => [one.value.record, one]))
-      if (byRecord.size < file.updates.length) return 'two mutations have the same record'
-      for (const read of file.reads) checkOrigins(file, read, byRecord, options)
-      for (const [cell, mutations] of listMutationsByCell(file))
-        checkCell(file, cell, mutations, options)
-      const lacksOffset = file.updates.some(
-        ({ outcome, value }) => outcome === 'ok' && value.offset === undefined,
-      )
-      if (lacksOffset) return 'an append completed without its offset'
-      const last = file.reads.at(-1)
-      const unread = file.updates.find(
-        (one) => one.outcome === 'ok' && !(last && file.precedes(one, last, options.staleMs)),
-      )
-      return unread && `no read is late enough to show whether ${file.name(unread)} is in the file`
-    },
+  withRules(
+    [
+      fileRules.lost,
+      fileRules.inconsistent,
+      fileRules.phantom,
+      options.appends === 'exactly-once' && fileRules.duplicated,
+    ],
+    defineRuleChecker<FileCall>(
+      'file-contents',
+      {
+        append: ['{record, size}', isMutation],
+        write: [
+          '{record, size, offset}',
+          (one: FileMutation) => isMutation(one) && 'offset' in one,
+        ],
+        read: ['a list of cells', Array.isArray],
+      },
+      (file) => {
+        const byRecord = new Map(file.updates.map((one) => [one.value.record, one]))
+        if (byRecord.size < file.updates.length) return 'two mutations have the same record'
+        for (const read of file.reads) checkOrigins(file, read, byRecord, options)
+        for (const [cell, mutations] of listMutationsByCell(file))
+          checkCell(file, cell, mutations, options)
+        const lacksOffset = file.updates.some(
+          ({ outcome, value }) => outcome === 'ok' && value.offset === undefined,
+        )
+        if (lacksOffset) return 'an append completed without its offset'
+        const last = file.reads.at(-1)
+        const unread = file.updates.find(
+          (one) => one.outcome === 'ok' && !(last && file.precedes(one, last, options.staleMs)),
+        )
+        return (
+          unread && `no read is late enough to show whether ${file.name(unread)} is in the file`
+        )
+      },
+    ),
   )
 
 type File = RuleContext<FileCall>

@@ -9,8 +9,11 @@
  *
  * O(reads × words).
  */
+
 import type { Checker, CheckerPlugin } from '../core/checker.ts'
 import type { Key } from '../core/history/history.ts'
+import { withRules } from '../core/rule.ts'
+import { batchJobRules } from '../rules/work.ts'
 import { defineOptions } from '../shared/checker-options.ts'
 import { checkWorkLifecycle, graceOption } from '../shared/lifetime.ts'
 import { defineRuleChecker, GRACE_MS } from '../shared/rules.ts'
@@ -45,26 +48,30 @@ const countWords = (splits: readonly string[]): string => {
 }
 
 export const createJobOutputChecker = (graceMs: number): Checker =>
-  defineRuleChecker<JobCall>(
-    'job-output',
-    { submit: ['a list of texts', Array.isArray], read: ['{state, output}', isStatus] },
-    (job) => {
-      const submits = job.updates.filter(({ outcome }) => outcome !== 'fail')
-      const expected = submits.map(({ value }) => countWords(value))
-      for (const read of job.reads) {
-        job.meter.step()
-        if (read.value.state !== 'done' || submits.length === 0) continue
-        const found = formatCounts(read.value.output!)
-        if (!expected.includes(found))
-          job.report(
-            'wrong-output',
-            `${job.name(read)} returned ${found}; a sequential run counts ${expected[0]}`,
-            ...submits,
-            read,
-          )
-      }
-      return checkWorkLifecycle(job, 'job', graceMs)
-    },
+  withRules(
+    batchJobRules,
+    defineRuleChecker<JobCall>(
+      'job-output',
+      { submit: ['a list of texts', Array.isArray], read: ['{state, output}', isStatus] },
+      (job) => {
+        const submits = job.updates.filter(({ outcome }) => outcome !== 'fail')
+        const expected = submits.map(({ value }) => countWords(value))
+        for (const read of job.reads) {
+          job.meter.step()
+          if (read.value.state !== 'done' || submits.length === 0) continue
+          job.count('done', 1)
+          const found = formatCounts(read.value.output!)
+          if (!expected.includes(found))
+            job.report(
+              'wrong-output',
+              `${job.name(read)} returned ${found}; a sequential run counts ${expected[0]}`,
+              ...submits,
+              read,
+            )
+        }
+        return checkWorkLifecycle(job, 'job', graceMs)
+      },
+    ),
   )
 
 export default {

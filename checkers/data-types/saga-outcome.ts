@@ -11,8 +11,11 @@
  *
  * O(reads × steps).
  */
+
 import type { Checker, CheckerPlugin } from '../core/checker.ts'
 import type { Key } from '../core/history/history.ts'
+import { withRules } from '../core/rule.ts'
+import { sagaRules } from '../rules/work.ts'
 import { defineOptions } from '../shared/checker-options.ts'
 import { checkWorkLifecycle, graceOption } from '../shared/lifetime.ts'
 import {
@@ -52,38 +55,33 @@ export const hasUncompensatedStep = ({ steps }: SagaStatus): boolean =>
 const MAX_NEEDLESS_COMPENSATIONS = 20
 
 export const createSagaOutcomeChecker = (graceMs: number): Checker =>
-  Object.assign<Checker, Checker>(
-    (history, limits) => {
-      const ended = { completed: 0, givenUp: 0 }
-      const verdict = checkSagas(graceMs, ended)(history, limits)
-      if (
-        verdict.valid !== true ||
-        ended.completed > 0 ||
-        ended.givenUp < MAX_NEEDLESS_COMPENSATIONS
-      )
-        return verdict
-      const reason = `no saga completed; ${ended.givenUp} were compensated although no service had to refuse`
-      return { ...verdict, valid: 'unknown', reason, code: 'vacuous' }
-    },
-    checkSagas(graceMs, { completed: 0, givenUp: 0 }),
-  )
+  withRules(sagaRules, (history, limits) => {
+    const verdict = checkSagas(graceMs)(history, limits)
+    const { completed = 0, givenUp = 0 } = verdict.stats ?? {}
+    if (verdict.valid !== true || completed !== 0 || Number(givenUp) < MAX_NEEDLESS_COMPENSATIONS)
+      return verdict
+    const reason = `no saga completed; ${givenUp} were compensated although no service had to refuse`
+    return { ...verdict, valid: 'unknown', reason, code: 'vacuous' }
+  })
 
-/**
- * Checks each saga.
- * @param ended counts the sagas that completed, and those that were compensated needlessly
- */
-const checkSagas = (graceMs: number, ended: { completed: number; givenUp: number }): Checker =>
+const checkSagas = (graceMs: number): Checker =>
   defineRuleChecker<SagaCall>(
     'saga-outcome',
     { start: ['any value', () => true], read: ['{state, steps: [[done, undone], …]}', isStatus] },
     (saga) => {
-      const { reads, updates, report, name, isOverdue } = saga
+      const { reads, updates, report, name, isOverdue, count } = saga
       for (const read of reads) checkSteps(saga, read)
       const [completed, compensated] = states
         .slice(2)
         .map((state) => reads.find(({ value }) => value.state === state))
-      if (completed) ended.completed++
-      if (compensated && updates.every(({ value }) => value.refusedAt === null)) ended.givenUp++
+      count('completed', completed !== undefined)
+      count('compensated', compensated !== undefined)
+      count('ended', (completed ?? compensated) !== undefined)
+      if (compensated)
+        count(
+          'givenUp',
+          updates.every(({ value }) => value.refusedAt === null),
+        )
       if (completed && compensated)
         report(
           'changed-outcome',

@@ -6,8 +6,10 @@
  * `late-notification`: two successive reads of a key in one session returned different values, with no notification between
  * them. O(n).
  */
+
 import type { CheckerPlugin } from '../core/checker.ts'
 import type { Key } from '../core/history/history.ts'
+import { countedAs, type Rule, withRules } from '../core/rule.ts'
 import { defineRuleChecker, type KeyOperation } from '../shared/rules.ts'
 
 export interface WatchedRead {
@@ -22,32 +24,45 @@ export type WatchedRegisterCall =
   /** Invoked with null. Reads the register, and sets a one-time watch on it. */
   | { readonly f: 'read'; readonly key?: Key; readonly value: WatchedRead | null }
 
-export const watchOrderChecker = defineRuleChecker<WatchedRegisterCall>(
-  'watch-order',
-  {
-    write: ['any value', () => true],
-    read: [
-      '{value, session, notifications}',
-      ({ notifications }) => Number.isInteger(notifications),
-    ],
-  },
-  ({ reads, report, name }) => {
-    const last = new Map<number, KeyOperation<WatchedRead>>()
-    for (const read of reads) {
-      const before = last.get(read.process)
-      last.set(read.process, read)
-      if (before === undefined || before.value.session !== read.value.session) continue
-      const [old, fresh] = [before, read].map(({ value }) => JSON.stringify(value.value))
-      if (old !== fresh && read.value.notifications <= before.value.notifications)
-        report(
-          'late-notification',
-          `${name(before)} returned ${old} and set a watch; ${name(read)} returned ${fresh} before the watch had fired`,
-          before,
-          read,
-        )
-    }
-    return undefined
-  },
+const rule: Rule = {
+  name: 'late-notification',
+  says: 'a watch fires before its client can read the new value',
+  broken: 'let a client read a new value before its watch had fired',
+  source: 'Hunt et al. 2010',
+  situation: countedAs('changes', 'a read of a new value by a client that had set a watch'),
+  isMain: true,
+}
+
+export const watchOrderChecker = withRules(
+  [rule],
+  defineRuleChecker<WatchedRegisterCall>(
+    'watch-order',
+    {
+      write: ['any value', () => true],
+      read: [
+        '{value, session, notifications}',
+        ({ notifications }) => Number.isInteger(notifications),
+      ],
+    },
+    ({ reads, report, name, count }) => {
+      const last = new Map<number, KeyOperation<WatchedRead>>()
+      for (const read of reads) {
+        const before = last.get(read.process)
+        last.set(read.process, read)
+        if (before === undefined || before.value.session !== read.value.session) continue
+        const [old, fresh] = [before, read].map(({ value }) => JSON.stringify(value.value))
+        count('changes', old !== fresh)
+        if (old !== fresh && read.value.notifications <= before.value.notifications)
+          report(
+            'late-notification',
+            `${name(before)} returned ${old} and set a watch; ${name(read)} returned ${fresh} before the watch had fired`,
+            before,
+            read,
+          )
+      }
+      return undefined
+    },
+  ),
 )
 
 export default {

@@ -1,7 +1,10 @@
 /** Gives the checker one small history for each rule. `systems/workers/shared/workflows.test.ts` compares it with an engine. */
+
+import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
+import { propertyRuns } from '../testing/runs.ts'
 import { typesOf } from '../testing/verdicts.ts'
 import { createWorkflowStepsChecker, type StepRun } from './workflow-steps.ts'
 
@@ -9,14 +12,14 @@ const GRACE_MS = 5000
 
 type Events = readonly EventInput[]
 
-const start = (key: number, type: EventInput['type'] = 'ok'): Events =>
+const start = (key: number, type: EventInput['type'] = 'ok', stages = ['step', 'step']): Events =>
   (['invoke', type] as const).map((type) => ({
     process: 10 + key,
     type,
     f: 'start',
     key,
     time: 0,
-    value: { stages: ['step', 'step'] },
+    value: { stages },
   }))
 
 const read = (key: number, atS: number, value: unknown): Events => [
@@ -133,4 +136,64 @@ test('a step may run again only in an execution that began before its result was
 
 test('a completed workflow that disappears is lost, and not also changed', () => {
   expect(judge(start(0), read(0, 1, completed), read(0, 2, absent))).toBe('lost')
+})
+
+test.each([
+  [0.1, 'woke-early'],
+  [0.195, 'true'],
+])('a step that has run %s s after the start of a timer of 200 ms gives %s', (atS, expected) => {
+  const status = { state: 'completed', runs: [run(1, 1)], output: { 1: 1 } }
+  expect(judge(start(0, 'ok', ['sleep', 'step']), read(0, atS, status))).toBe(expected)
+})
+
+/**
+ * The oracle searches for the engine's hidden records: for each step, the run whose result it recorded, and when. Whoever saw a
+ * result saw that one, afterwards. No run asked for the record afterwards.
+ */
+const hasRecords = (runs: readonly StepRun[], output: StepRun['saw']): boolean => {
+  const observers = [...runs, { seq: runs.length + 1, saw: output }]
+  const moments = runs.map(({ seq }) => seq + 0.5)
+  return ['0', '1'].every((step) => {
+    const own = runs.filter((one) => one.step === step)
+    return own.some((recorded) =>
+      moments.some(
+        (at) =>
+          recorded.seq < at &&
+          observers.every(
+            ({ seq, saw }) => !(step in saw) || (saw[step] === recorded.seq && at < seq),
+          ) &&
+          own.every(({ since }) => since < at + 1),
+      ),
+    )
+  })
+}
+
+test('on random journals the checker agrees with a search for the records of a correct engine', () => {
+  const choice = fc.record({ step: fc.nat(1), lag: fc.nat(3), pick: fc.nat(7) })
+  fc.assert(
+    fc.property(
+      fc.array(choice, { minLength: 2, maxLength: 6 }),
+      fc.nat(7),
+      fc.nat(7),
+      (choices, first, second) => {
+        const steps = [0, ...choices.map(({ step }) => step), 1]
+        // Most results are those of the first run of their step, so that many journals are right.
+        const pickResult = (step: number, pick: number): number =>
+          (pick < 6 ? steps.indexOf(step) : pick - 5) + 1
+        const runs = steps.map((step, nth) => {
+          const { lag = 0, pick = 0 } = choices[nth - 1] ?? {}
+          return run(
+            step,
+            nth + 1,
+            step === 1 ? { 0: pickResult(0, pick) } : {},
+            Math.max(0, nth - lag),
+          )
+        })
+        const output = { 0: pickResult(0, first), 1: pickResult(1, second) }
+        const status = { state: 'completed', runs, output, completedBy: runs.length + 1 }
+        expect(judge(start(0), read(0, 1, status)) === 'true').toBe(hasRecords(runs, output))
+      },
+    ),
+    { numRuns: propertyRuns(1000) },
+  )
 })

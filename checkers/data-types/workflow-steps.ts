@@ -7,6 +7,7 @@
  * - `invented-result`: a step or the output saw a result that no earlier run of that step returned, or none at all.
  * - `ran-again`: a step ran although a later step had already seen its result. A worker that was replaced without noticing may do
  *   this, so the rule applies only to runs whose `since` is later than that sighting.
+ * - `woke-early`: a step after a timer ran, or the workflow completed, before the timer can have been due.
  * - `failed`: the workflow ended with an error, although its code lets none escape.
  * - `changed-outcome`: the workflow had ended, and a later read found it in another state.
  * - `lost`, `phantom`: as in job-output.ts.
@@ -14,9 +15,13 @@
  *
  * O(reads × runs × steps).
  */
+
 import type { Checker, CheckerPlugin } from '../core/checker.ts'
 import { type History, type Key, NONE, OK } from '../core/history/history.ts'
+import { withRules } from '../core/rule.ts'
+import { workflowRules } from '../rules/work.ts'
 import { defineOptions } from '../shared/checker-options.ts'
+import { hasClockFault } from '../shared/clock-shift.ts'
 import { checkWorkLifecycle, graceOption } from '../shared/lifetime.ts'
 import {
   defineRuleChecker,
@@ -26,11 +31,17 @@ import {
 } from '../shared/rules.ts'
 
 /**
- * - `step`: one step. `retry`: a step that throws in its first run. `parallel`: two steps at once. `sleep`: a durable timer.
+ * - `step`: one step. `retry`: a step that throws in its first run. `parallel`: two steps at once. `sleep`: a timer of `TIMER_MS`.
  * - `child`: a child workflow with one step. `queued`: the same through the engine's queue, so any worker may run it.
  */
 export const stageKinds = ['step', 'retry', 'parallel', 'sleep', 'child', 'queued'] as const
 export type StageKind = (typeof stageKinds)[number]
+
+/** The length of the durable timer in a `sleep` stage. */
+export const TIMER_MS = 200
+
+/** Engines measure a timer on a wall clock, and round it. The history has a monotonic clock. */
+const CLOCK_ERROR_MS = 10
 
 /** The names of a stage's steps, such as `2` or `2a`. */
 const listStepNames = (kind: StageKind, nth: number): readonly string[] => {
@@ -128,13 +139,14 @@ const listSightings = (read: Read, steps: readonly string[]): readonly Sighting[
   ]
 }
 
-const checkResults = ({ reads, updates, report, meter }: Workflow): void => {
+const checkResults = ({ reads, updates, report, meter, count }: Workflow): void => {
   const steps = updates[0]?.value.stages.flatMap(listStepNames) ?? []
   const firstSightings = new Map<string, Sighting>()
   for (const read of reads) {
     const runs = new Map(read.value.runs.map((run) => [run.seq, run]))
     for (const sighting of listSightings(read, steps)) {
       meter.step()
+      count('sightings', 1)
       const { step, result, seq, observer } = sighting
       const saw = `${observer} saw ${JSON.stringify(result)} as the result of step ${step}`
       const source = runs.get(result as number)
@@ -170,8 +182,10 @@ const checkResults = ({ reads, updates, report, meter }: Workflow): void => {
   }
 }
 
-const checkOutcome = ({ reads, updates, report, name, precedes }: Workflow): void => {
+const checkOutcome = ({ reads, updates, report, name, precedes, count }: Workflow): void => {
   const ended = reads.filter(({ value }) => hasEnded(value))
+  count('ended', ended.length > 0)
+  count('readsAfterEnd', Math.max(0, ended.length - 1))
   for (const end of ended) {
     const { state, error } = end.value
     if (state === 'failed')
@@ -192,6 +206,33 @@ const checkOutcome = ({ reads, updates, report, name, precedes }: Workflow): voi
         end,
         later,
       )
+  }
+}
+
+/** No timer starts before the workflow does, so the end of a read limits how many timers can have been due. */
+const checkTimers = (workflow: Workflow, { columns: { time } }: History): void => {
+  const { reads, updates, report, name, count } = workflow
+  const first = updates.find(({ outcome }) => outcome !== 'fail')
+  if (first === undefined) return
+  const { stages } = first.value
+  for (const read of reads) {
+    const elapsedMs = (time[read.end]! - time[first.start]!) / 1e6
+    const due = Math.max(0, Math.floor((elapsedMs + CLOCK_ERROR_MS) / TIMER_MS))
+    const timer = stages.flatMap((kind, nth) => (kind === 'sleep' ? [nth] : []))[due]
+    if (timer === undefined || read.value.state === 'unknown') continue
+    // Only a step just before the timer shows that the engine has come this far.
+    const before = stages.slice(0, timer).flatMap(listStepNames).at(-1)
+    count(
+      'readsDuringTimer',
+      read.value.runs.some(({ step }) => step === before),
+    )
+    const run = read.value.runs.find(({ step }) => Number.parseInt(step, 10) > timer)
+    if (run === undefined && read.value.state !== 'completed') continue
+    const found = run === undefined ? 'the workflow completed' : describeRun(run)
+    const summary =
+      `${name(read)} found ${found} within ${Math.ceil(elapsedMs)} ms of the start, ` +
+      `although timers of ${(due + 1) * TIMER_MS} ms come before that`
+    report('woke-early', summary, first, read)
   }
 }
 
@@ -246,17 +287,18 @@ const shapes = {
   read: ['{state, runs: [{step, seq, by, since, saw}, …]}', isStatus],
 } as const
 
-export const createWorkflowStepsChecker =
-  (graceMs: number): Checker =>
-  (history, limits) => {
+export const createWorkflowStepsChecker = (graceMs: number): Checker =>
+  withRules(workflowRules, (history, limits) => {
+    const trustsClocks = history.timed && !hasClockFault(history)
     const { end, hasRuns } = findProgress(history)
-    const check = defineRuleChecker<WorkflowCall>('workflow-steps', shapes, (workflow) =>
-      judgeWorkflow(workflow, graceMs, end),
-    )
+    const check = defineRuleChecker<WorkflowCall>('workflow-steps', shapes, (workflow) => {
+      if (trustsClocks) checkTimers(workflow, history)
+      return judgeWorkflow(workflow, graceMs, end)
+    })
     const verdict = check(history, limits)
     if (verdict.valid !== true || hasRuns) return verdict
     return { ...verdict, valid: 'unknown', code: 'vacuous', reason: 'no step ran' }
-  }
+  })
 
 export default {
   summary: 'every workflow completes, and each step keeps the one result that the engine recorded',

@@ -6,8 +6,11 @@
  * - The assertion is about an I/O error, and the node has met a fault that causes such errors.
  * - A fault has damaged the node's files. The node may then even crash (`processes.ts`).
  */
+
 import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
 import { type History, NEMESIS } from '../core/history/history.ts'
+import { withRules } from '../core/rule.ts'
+import { runRules } from '../rules/run.ts'
 import {
   type Episode,
   findObservations,
@@ -29,7 +32,7 @@ const NOTE_LENGTH = 240
 const PROBE_NOTE =
   'The assertion failed at the end, while schism checked that the system still answers. The history lacks the operations of that check'
 
-export const assertionChecker: Checker = (history) => {
+export const assertionChecker: Checker = withRules([runRules.assertion], (history) => {
   const failures = findObservations(history, 'assertion')
   const [unread] = findObservations(history, 'unread-assertions')
   const otherwise: Verdict = unread
@@ -58,7 +61,7 @@ export const assertionChecker: Checker = (history) => {
   return first === undefined
     ? { ...otherwise, ...found }
     : { valid: false, anomalies: [first, ...rest], ...found }
-}
+})
 
 /** The liveness probe follows the last recorded operation of the final phase. */
 const isDuringProbe = (history: History, at: number): boolean => {

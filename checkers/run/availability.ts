@@ -8,16 +8,10 @@
  *
  * These are statistics, never a violation. Jepsen's `stats` reports the counts but not the gaps. O(n).
  */
+
 import type { Checker, CheckerPlugin, Stats } from '../core/checker.ts'
-import {
-  FAIL,
-  type History,
-  INVOKE,
-  NEMESIS,
-  NONE,
-  OK,
-  UNEXPLAINED,
-} from '../core/history/history.ts'
+import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
+import { isAnswered } from '../shared/answered.ts'
 import { defineChecker } from '../shared/define-checker.ts'
 import {
   type FaultPhase,
@@ -41,15 +35,6 @@ export const availabilityChecker: Checker = defineChecker('availability', (histo
   }
   return { valid: true, stats }
 })
-
-/** Whether the operation invoked at `position` was answered: it completed ok, or it failed without an error. */
-export const isAnswered = (history: History, position: number): boolean => {
-  const { type, partner } = history.columns
-  const completion = partner[position]!
-  if (completion === NONE) return false
-  if (type[completion] === OK) return true
-  return type[completion] === FAIL && [undefined, UNEXPLAINED].includes(history.error(completion))
-}
 
 interface Tally {
   all: number

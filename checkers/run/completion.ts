@@ -2,11 +2,12 @@
  * Checks that a run reached its end, and reports how many keys and nodes its final reads covered. A history that was cut off
  * may lack exactly the events that show a violation, so it is never valid. O(events).
  */
+
 import type { Checker } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
+import { isAnswered } from '../shared/answered.ts'
 import { findObservations } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
-import { isAnswered } from './availability.ts'
 
 export const completionChecker: Checker = (history) => {
   const phase = findObservations(history, 'phase').at(-1)?.phase

@@ -24,13 +24,14 @@ export const createFaultEffectChecker =
   (history) => {
     const episodes = readEpisodes(history)
     const held = episodes.filter(tookEffect)
-    const unnoticed = mustBeNoticed ? findUnnoticed(held, history) : []
+    const unfired = findUnnoticed(held, readUnnoticedEpisodes(history, 'unfired'))
+    const unnoticed = mustBeNoticed ? findUnnoticed(held, readUnnoticedEpisodes(history)) : unfired
     const effective = held.length - unnoticed.length
     const stats = { planned, effective }
     if (effective >= planned) return { valid: true, stats }
     const count = `${effective} of ${pluralize(planned, 'planned fault')} took effect`
     if (isLenient && effective > 0) return { valid: true, stats }
-    const code = unnoticed.length > 0 ? 'fault-unnoticed' : 'fault-without-effect'
+    const code = unnoticed.length > unfired.length ? 'fault-unnoticed' : 'fault-without-effect'
     const reason = `${count}: ${unnoticed[0] ?? explainMissing(episodes, history)}`
     return { valid: 'unknown', code, reason, stats }
   }
@@ -39,8 +40,10 @@ export const createFaultEffectChecker =
  * Returns a warning for each episode of a fault that the system never noticed. One noticed episode per fault is enough,
  * because some links carry no traffic by design, such as a link between two replicas of one primary.
  */
-const findUnnoticed = (episodes: readonly Episode[], history: History): readonly string[] => {
-  const warnings = readUnnoticedEpisodes(history)
+const findUnnoticed = (
+  episodes: readonly Episode[],
+  warnings: ReadonlyMap<number, string>,
+): readonly string[] => {
   const noticed = new Set(
     episodes.filter(({ episode }) => !warnings.has(episode)).map(({ fault }) => fault),
   )

@@ -8,8 +8,10 @@ import {
   read,
 } from '../testing/run-histories.ts'
 import { excuseOutages } from './outage.ts'
-import { crashChecker } from './processes.ts'
+import { createCrashChecker } from './processes.ts'
 import { createProgressChecker } from './progress.ts'
+
+const crashChecker = createCrashChecker({ mayRefuseTornFiles: true })
 
 const judge = (check: Checker, ...parts: readonly Events[]) => {
   const verdict = check(buildRunHistory(phase(0, 'main'), ...parts), unlimited)

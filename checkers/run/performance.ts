@@ -3,13 +3,16 @@
  * Glomers challenges. Latency and availability are measured in the main phase. As in Maelstrom, messages per operation are
  * counted up to the end of the final reads. If a slow host may explain a missed goal, the verdict is unknown. O(n log n).
  */
+
 import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
+import { withRules } from '../core/rule.ts'
+import { runRules } from '../rules/run.ts'
+import { isAnswered } from '../shared/answered.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
 import { findObservations } from '../shared/fault-events.ts'
 import { makeAnomaly } from '../shared/format.ts'
 import { roundToThousandths, summarizeQuantiles } from '../shared/quantiles.ts'
-import { isAnswered } from './availability.ts'
 import { findPhaseStart } from './phases.ts'
 import { HostSpeed, type RequestedLoad } from './slow-host.ts'
 
@@ -49,30 +52,36 @@ type NumericStats = Readonly<Record<string, number>>
  * @param convergence a checker that measures `stableMs`, the time until an update is visible everywhere. If it is given, the
  * latency goals apply to that time instead of the latency of operations.
  */
-export const createPerformanceChecker =
-  (goals: PerformanceGoals, convergence?: Checker): Checker =>
-  (history, limits) =>
-    defineChecker('performance', () => {
-      const main = measureMainPhase(history)
-      const stable = Object.entries(convergence?.(history, limits).stats ?? {}).filter(([name]) =>
-        name.startsWith('stableMs.'),
-      )
-      const stats = {
-        ...summarizeQuantiles('latencyMs', main.latencies),
-        ...countMessages(history),
-        ...Object.fromEntries(stable),
-      } as NumericStats
-      const host =
-        goals.requested && main.hasEnded
-          ? new HostSpeed(history, goals.requested, main.count, main.busyMs)
-          : undefined
-      const all = listLimits(goals, stats, convergence !== undefined)
-      const misses = [
-        ...all.flatMap((limit) => findMiss(limit, host) ?? []),
-        ...findUnavailable(history, main, goals, host),
-      ]
-      return conclude(misses, all, stats, host)
-    })(history, limits)
+export const createPerformanceChecker = (goals: PerformanceGoals, convergence?: Checker): Checker =>
+  withRules(
+    [
+      Object.keys(goals.latencyMs).length > 0 && runRules['too-slow'],
+      goals.messagesPerOp !== undefined && runRules['too-many-messages'],
+      goals.availability !== undefined && runRules.unavailable,
+    ],
+    (history, limits) =>
+      defineChecker('performance', () => {
+        const main = measureMainPhase(history)
+        const stable = Object.entries(convergence?.(history, limits).stats ?? {}).filter(([name]) =>
+          name.startsWith('stableMs.'),
+        )
+        const stats = {
+          ...summarizeQuantiles('latencyMs', main.latencies),
+          ...countMessages(history),
+          ...Object.fromEntries(stable),
+        } as NumericStats
+        const host =
+          goals.requested && main.hasEnded
+            ? new HostSpeed(history, goals.requested, main.count, main.busyMs)
+            : undefined
+        const all = listLimits(goals, stats, convergence !== undefined)
+        const misses = [
+          ...all.flatMap((limit) => findMiss(limit, host) ?? []),
+          ...findUnavailable(history, main, goals, host),
+        ]
+        return conclude(misses, all, stats, host)
+      })(history, limits),
+  )
 
 const conclude = (
   misses: readonly MissedGoal[],

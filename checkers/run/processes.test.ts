@@ -8,7 +8,9 @@ import {
   observationEvents,
   read,
 } from '../testing/run-histories.ts'
-import { crashChecker } from './processes.ts'
+import { createCrashChecker } from './processes.ts'
+
+const crashChecker = createCrashChecker({ mayRefuseTornFiles: true })
 
 /** An event in which the process of n1 exits at second `at`. Unless `upMs` is given, it has run since the start. */
 const exit = (at: number, fields: Partial<Exit> = {}) =>
@@ -90,4 +92,12 @@ test.each([
   ['outsider', 'killed-from-outside'],
 ] as const)('a process that was killed by %s makes the verdict unknown', (killedBy, code) => {
   expect(judge(partition, exit(15, { killedBy }))).toMatchObject({ valid: 'unknown', code })
+})
+
+test('a server that does not start after a power failure has crashed, unless that is accepted', () => {
+  const history = buildRunHistory(powerFailure, exit(25, { upMs: 100 }))
+  expect(crashChecker(history, unlimited).valid).toBe(true)
+  expect(createCrashChecker({ mayRefuseTornFiles: false })(history, unlimited)).toMatchObject({
+    anomalies: [{ type: 'crash', summary: expect.stringContaining('--accept-failed-restart') }],
+  })
 })

@@ -4,14 +4,19 @@
  * A correct server may stop on purpose. The following exits are reported as notes, not as crashes:
  * - The process hit a fault after which servers stop by design, such as a disk error (`FaultHarm`).
  * - The process started during a fault and gave up before it served, for example because it reached no peer.
- * - The process refused, without a panic, to start on data that a power failure or a disk error may have torn.
+ * - The process refused, without a panic, to start on data that a power failure or a disk error may have torn, and
+ *   `mayRefuseTornFiles` accepts that.
  * - The node expects a supervisor to restart it, and it stopped in an orderly way.
  *
  * The run restarts such a node after the last heal. If the new process ends too, no fault explains it any more, unless the
  * node's data was damaged or deleted. The verdict is unknown if something outside the test killed a process.
  */
+
 import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
+import { withRules } from '../core/rule.ts'
+import { runRules } from '../rules/run.ts'
+import { isAnswered } from '../shared/answered.ts'
 import {
   type Episode,
   findObservations,
@@ -20,7 +25,6 @@ import {
   type TimedObservation,
 } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
-import { isAnswered } from './availability.ts'
 import { findTearingFault, isHarmfulToData } from './tolerance.ts'
 
 type Exit = TimedObservation<'exit'>
@@ -31,21 +35,32 @@ const EXIT_GRACE_NS = 30e9
 /** Signals that indicate a bug in the program. */
 const FATAL_SIGNALS: readonly unknown[] = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE']
 
-export const crashChecker: Checker = (history) => {
-  const exits = findObservations(history, 'exit')
-  if (exits.length === 0) return { valid: true }
-  const episodes = readEpisodes(history)
-  const explained = exits.map((exit) => ({ exit, excuse: findExcuse(exit, episodes, history) }))
-  const notes = explained.flatMap(({ exit, excuse }) =>
-    excuse === undefined ? [] : [`${describeExit(exit)}. This is no crash: ${excuse}`],
-  )
-  const unexplained = explained.flatMap(({ exit, excuse }) => (excuse === undefined ? [exit] : []))
-  return { ...judgeExits(unexplained), stats: { exits: exits.length }, notes }
+export interface CrashOptions {
+  /** Whether a server may refuse to start on files that a fault has torn. Redis does so by design. */
+  readonly mayRefuseTornFiles: boolean
 }
 
-const judgeExits = (exits: readonly Exit[]): Verdict => {
+export const createCrashChecker = (options: CrashOptions): Checker =>
+  withRules([runRules.crash], (history) => {
+    const exits = findObservations(history, 'exit')
+    if (exits.length === 0) return { valid: true }
+    const episodes = readEpisodes(history)
+    const explained = exits.map((exit) => ({
+      exit,
+      excuse: findExcuse(exit, episodes, history, options),
+    }))
+    const notes = explained.flatMap(({ exit, excuse }) =>
+      excuse === undefined ? [] : [`${describeExit(exit)}. This is no crash: ${excuse}`],
+    )
+    const unexplained = explained.flatMap(({ exit, excuse }) =>
+      excuse === undefined ? [exit] : [],
+    )
+    return { ...judgeExits(unexplained, episodes), stats: { exits: exits.length }, notes }
+  })
+
+const judgeExits = (exits: readonly Exit[], episodes: readonly Episode[]): Verdict => {
   const crashes = exits.filter(({ killedBy }) => killedBy === undefined)
-  if (crashes.length > 0) return { valid: false, anomalies: [describeCrashes(crashes)] }
+  if (crashes.length > 0) return { valid: false, anomalies: [describeCrashes(crashes, episodes)] }
   const [killed] = exits
   if (killed === undefined) return { valid: true }
   const what = `${killed.node} was killed at ${formatTime(killed.time)}`
@@ -55,12 +70,17 @@ const judgeExits = (exits: readonly Exit[]): Verdict => {
 }
 
 /** Describes the first crash and only counts the others, because they are often its consequences. */
-const describeCrashes = (crashes: readonly Exit[]): Anomaly => {
+const describeCrashes = (crashes: readonly Exit[], episodes: readonly Episode[]): Anomaly => {
   const first = crashes[0]!
   const others = crashes.length - 1
   const more = others === 0 ? '' : ` (and ${pluralize(others, 'later exit')})`
   const { node, time } = first
-  return { type: 'crash', summary: describeExit(first) + more, ops: [], node, time }
+  const tearing = findTearingFault(episodes, first)
+  const restart =
+    tearing !== undefined && isOrderly(first) && findStart(first) >= tearing.requestedAt
+      ? `; it had started after the fault ${nameEpisode(tearing)}, and --accept-failed-restart accepts a refusal of torn files`
+      : ''
+  return { type: 'crash', summary: describeExit(first) + more + restart, ops: [], node, time }
 }
 
 const describeExit = ({ node, time, signal, exitCode, logLine }: Exit): string => {
@@ -74,24 +94,33 @@ const findExcuse = (
   exit: Exit,
   episodes: readonly Episode[],
   history: History,
+  { mayRefuseTornFiles }: CrashOptions,
 ): string | undefined => {
   if (exit.isNeverIntended === true) return undefined
   const harmful = episodes.findLast((episode) => mayHaveCausedExit(episode, exit))
   if (harmful !== undefined) return `a server may stop after the fault ${nameEpisode(harmful)}`
   if (exit.killedBy !== undefined) return undefined
-  const isOrderly = exit.hasFatalError !== true && !FATAL_SIGNALS.includes(exit.signal)
   const tearing = findTearingFault(episodes, exit)
-  if (tearing !== undefined && isOrderly && hasFailedToStart(exit, tearing, history))
+  // The option is about power failures. After a write that failed, any server may refuse its files.
+  if (
+    tearing !== undefined &&
+    (mayRefuseTornFiles || tearing.fault === 'disk-error') &&
+    isOrderly(exit) &&
+    hasFailedToStart(exit, tearing, history)
+  )
     return `a server may refuse a file that the fault ${nameEpisode(tearing)} has torn`
   const isSupervised = exit.isSupervised === true
   const fault = episodes.findLast((episode) => wasExposedTo(exit, episode))
-  if (isSupervised && isOrderly && (fault !== undefined || exit.exitCode === 0))
+  if (isSupervised && isOrderly(exit) && (fault !== undefined || exit.exitCode === 0))
     return 'the node expects a supervisor to restart it'
-  if (fault === undefined || !(isSupervised || isOrderly)) return undefined
+  if (fault === undefined || !(isSupervised || isOrderly(exit))) return undefined
   return hasFailedToStart(exit, fault, history)
     ? `the process started during the fault ${nameEpisode(fault)}, and gave up`
     : undefined
 }
+
+const isOrderly = ({ hasFatalError, signal }: Exit): boolean =>
+  hasFatalError !== true && !FATAL_SIGNALS.includes(signal)
 
 const mayHaveCausedExit = (episode: Episode, exit: Exit): boolean => {
   const { harm, targets, requestedAt } = episode

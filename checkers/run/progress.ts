@@ -15,15 +15,18 @@
  * Unknown if the last fault was not healed, if the history has no times, or if nothing was answered after the last heal and
  * the system did not report that it was ready. O(n).
  */
+
 import type { Anomaly, Checker, CheckerPlugin, Verdict } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
+import { withRules } from '../core/rule.ts'
+import { runRules } from '../rules/run.ts'
+import { isAnswered } from '../shared/answered.ts'
 import { defineOptions } from '../shared/checker-options.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
 import { nameEpisode, readEpisodes, readObservations } from '../shared/fault-events.ts'
 import { makeAnomaly, pluralize } from '../shared/format.ts'
 import type { Meter } from '../shared/limits.ts'
 import { roundToThousandths } from '../shared/quantiles.ts'
-import { isAnswered } from './availability.ts'
 
 export interface ProgressOptions {
   /** The longest allowed time without an answer, in ms. */
@@ -38,7 +41,13 @@ const DEFAULT_WITHIN_MS = 60_000
 export const MIN_FAILED_ATTEMPTS = 3
 
 export const createProgressChecker = (options: ProgressOptions): Checker =>
-  defineChecker('progress', (history, meter) => checkProgress(history, meter, options))
+  withRules(
+    [runRules['no-progress']],
+    defineChecker('progress', (history, meter) => checkProgress(history, meter, options)),
+  )
+
+/** Whether the value of a release says that the holder of a lock dies on purpose. From then on, clients must wait for its lease. */
+export const isPlannedDeath = (value: unknown): boolean => Object(value).dies === true
 
 /** An interval in which no operation was answered. */
 interface Stall {
@@ -216,7 +225,7 @@ interface Part {
 
 /** Tracks unanswered intervals for the whole system (the first part), for each key and for each node. O(n). */
 const trackStalls = (history: History, healedFrom: number, meter: Meter): readonly Part[] => {
-  const { type, process, partner, key } = history.columns
+  const { type, process, partner, key, f, value } = history.columns
   const parts = new Map<string, Part>()
   const getPart = (name: string, isNeededBy: Part['isNeededBy']): Part => {
     const known = parts.get(name)
@@ -229,6 +238,7 @@ const trackStalls = (history: History, healedFrom: number, meter: Meter): readon
   for (let position = healedFrom; position < history.length; position++) {
     meter.step()
     if (process[position] === NEMESIS) continue
+    if (history.fs[f[position]!] === 'release' && isPlannedDeath(value.at(position))) break
     const start = type[position] === INVOKE ? position : partner[position]!
     const node = history.nodeName(start)
     const ownKey = key[start]!

@@ -9,7 +9,9 @@ import {
   phase,
   read,
 } from '../testing/run-histories.ts'
-import { recoveryChecker } from './recovery.ts'
+import { createRecoveryChecker } from './recovery.ts'
+
+const recoveryChecker = createRecoveryChecker({ isVirtualTime: false })
 
 const judge = (...parts: readonly Events[]) =>
   recoveryChecker(buildRunHistory(phase(0, 'main'), phase(10, 'recovery'), ...parts), unlimited)
@@ -106,4 +108,14 @@ describe('a system that is not ready at the end', () => {
   ])('is unknown if %s', (_, parts) => {
     expect(judge(read(1), ...parts)).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
   })
+})
+
+test('a node that stays silent after the last heal is a violation only on virtual time', () => {
+  const fields = { nodes: { n1: silent, n2: serving }, silentNodes: ['n1'], lacksWrite: false }
+  const parts = [read(1), observationEvents(10, { kind: 'recovered', afterMs: 0 }), probe(fields)]
+  const history = buildRunHistory(phase(0, 'main'), phase(10, 'recovery'), ...parts)
+  expect(createRecoveryChecker({ isVirtualTime: true })(history, unlimited)).toMatchObject(
+    noProgress,
+  )
+  expect(judge(...parts)).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
 })

@@ -4,12 +4,17 @@
  * and until every node and every kind of operation whose last attempt failed has succeeded again.
  *
  * `no-progress`: the system answered earlier in the run, and for the whole recovery timeout either it answered no client, or
- * its readiness check failed and some node answered no client.
+ * its readiness check failed and some node answered no client. On virtual time, no load can slow a node down, so it is enough
+ * that one node stays silent.
  *
  * Weaker evidence gives unknown, and so does a failure on a starved host or after a fault that harmed data.
  */
+
 import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
+import { withRules } from '../core/rule.ts'
+import { runRules } from '../rules/run.ts'
+import { isAnswered } from '../shared/answered.ts'
 import {
   findObservations,
   nameEpisode,
@@ -17,7 +22,6 @@ import {
   type TimedObservation,
 } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
-import { isAnswered } from './availability.ts'
 import { findPhaseStart } from './phases.ts'
 import { MIN_FAILED_ATTEMPTS } from './progress.ts'
 import {
@@ -35,19 +39,31 @@ type Probe = TimedObservation<'probe'>
  */
 const STARVED = { lateShare: 0.25, loadPerCore: 16 }
 
-export const recoveryChecker: Checker = (history) => {
-  const begunAt = findPhaseStart(history, 'recovery')
-  if (begunAt === undefined)
-    return { valid: 'unknown', code: 'incomplete-run', reason: 'the run ended before the recovery' }
-  const probe = findObservations(history, 'probe').find(hasCounts)
-  const [unready] = findObservations(history, 'unrecovered')
-  if (unready !== undefined) return judgeUnready(history, unready, probe)
-  const last = findLastAnswer(history)
-  if (probe !== undefined) return judgeProbe(history, probe, last)
-  return last !== undefined && history.columns.time[last]! >= begunAt
-    ? { valid: true }
-    : notRecovered('nothing shows that the system answered after the last heal')
+export interface RecoveryOptions {
+  readonly isVirtualTime: boolean
 }
+
+export const createRecoveryChecker = ({ isVirtualTime }: RecoveryOptions): Checker =>
+  withRules([runRules['no-progress']], (history) => {
+    const begunAt = findPhaseStart(history, 'recovery')
+    if (begunAt === undefined)
+      return {
+        valid: 'unknown',
+        code: 'incomplete-run',
+        reason: 'the run ended before the recovery',
+      }
+    const probe = findObservations(history, 'probe').find(hasCounts)
+    const [unready] = findObservations(history, 'unrecovered')
+    if (unready !== undefined) return judgeUnready(history, unready, probe)
+    const last = findLastAnswer(history)
+    if (probe !== undefined)
+      return (
+        (isVirtualTime ? judgeGap(history, probe) : undefined) ?? judgeProbe(history, probe, last)
+      )
+    return last !== undefined && history.columns.time[last]! >= begunAt
+      ? { valid: true }
+      : notRecovered('nothing shows that the system answered after the last heal')
+  })
 
 /** Whether the probe has its counts of attempts. A corrupt history may lack them, and such a probe is ignored. */
 const hasCounts = ({ nodes }: Probe): boolean =>
@@ -78,6 +94,24 @@ const judgeProbe = (history: History, probe: Probe, last: number | undefined): V
   return isCertain
     ? judgeFailure(history, failure, Object.keys(probe.nodes))
     : notRecovered(failure)
+}
+
+/** Reports the nodes that the probe has tried in vain until the recovery timeout, while the rest answered. */
+const judgeGap = (history: History, probe: Probe): Verdict | undefined => {
+  const { nodes, silentNodes, timeoutMs, time } = probe
+  const silent = (Array.isArray(silentNodes) ? silentNodes : []).filter(
+    (name) => nodes[name]?.answers === 0 && nodes[name].attempts >= MIN_FAILED_ATTEMPTS,
+  )
+  const answers = Object.values(nodes).reduce((sum, node) => sum + node.answers, 0)
+  const [recovered] = findObservations(history, 'recovered')
+  const hasWaited = recovered !== undefined && time - recovered.time >= timeoutMs * 1e6
+  if (!hasWaited || answers === 0 || findLastAnswer(history) === undefined) return undefined
+  if (silent.length === 0) return undefined
+  return judgeFailure(
+    history,
+    `${silent.join(', ')} answered no client for ${formatTime(timeoutMs * 1e6)}`,
+    silent,
+  )
 }
 
 /** Describes the operations or nodes that still fail in a partially recovered system. */
@@ -122,11 +156,12 @@ const judgeFailure = (
   if (excuse !== undefined) return excuse
   const faults = readEpisodes(history).length
   const when = faults === 0 ? 'without any fault' : `after ${pluralize(faults, 'healed fault')}`
-  const last = findLastAnswer(history, silent) ?? findLastAnswer(history)!
+  const last = findLastAnswer(history, silent)
+  const proof = [last ?? findLastAnswer(history)!, ...findFailures(history, last ?? -1, silent)]
   const anomaly: Anomaly = {
     type: 'no-progress',
     summary: `${when}, ${description}`,
-    ops: [last, ...findFailures(history, last, silent)].map((at) => history.columns.index[at]!),
+    ops: proof.map((at) => history.columns.index[at]!),
     ...(silent.length === 1 ? { node: silent[0]! } : {}),
   }
   return { valid: false, anomalies: [anomaly] }

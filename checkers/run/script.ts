@@ -3,10 +3,11 @@
  * system they may all fail, so it needs fewer successful operations than a full workload. `recovery.ts` still requires the
  * system to be serving.
  */
+
 import type { Checker } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
+import { isAnswered } from '../shared/answered.ts'
 import { readEpisodes } from '../shared/fault-events.ts'
-import { isAnswered } from './availability.ts'
 
 /**
  * Makes a checker accept a run in which some kind of operation never succeeded, or in which reads saw nothing.

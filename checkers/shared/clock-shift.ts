@@ -19,3 +19,7 @@ export const findClockShiftMs = (history: History): number => {
   const behind = offsets.reduce((least, offset) => Math.min(least, offset), 0)
   return ahead - behind
 }
+
+/** Whether a fault has changed a clock. Timers and leases may then end early. */
+export const hasClockFault = (history: History): boolean =>
+  readEpisodes(history).some(({ fault }) => fault.startsWith('clock'))

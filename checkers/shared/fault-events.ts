@@ -206,6 +206,8 @@ export type Observation =
       readonly message: string
       /** The number of a fault episode that the system could not notice, for example because the cut links carried no traffic. */
       readonly unnoticedEpisode?: number
+      /** Set if that fault waited for something that never came, such as a call of `fsync`. */
+      readonly hasNotFired?: true
     }
 
 /** An observation of the given kind, with its time in ns. */
@@ -309,11 +311,19 @@ export const findObservations = <Kind extends Observation['kind']>(
 ): readonly TimedObservation<Kind>[] =>
   readObservations(history).filter((one): one is TimedObservation<Kind> => one.kind === kind)
 
-/** Returns the fault episodes that the system could not notice, as a map from episode number to the explanation. O(events). */
-export const readUnnoticedEpisodes = (history: History): ReadonlyMap<number, string> =>
+/**
+ * Returns the fault episodes that the system could not notice, as a map from episode number to the explanation. O(events).
+ * @param which `unfired`: only those that never fired
+ */
+export const readUnnoticedEpisodes = (
+  history: History,
+  which: 'all' | 'unfired' = 'all',
+): ReadonlyMap<number, string> =>
   new Map(
-    findObservations(history, 'warning').flatMap(({ unnoticedEpisode, message }) =>
-      unnoticedEpisode === undefined ? [] : [[unnoticedEpisode, message] as const],
+    findObservations(history, 'warning').flatMap(({ unnoticedEpisode, hasNotFired, message }) =>
+      unnoticedEpisode === undefined || (which === 'unfired' && !hasNotFired)
+        ? []
+        : [[unnoticedEpisode, message] as const],
     ),
   )
 

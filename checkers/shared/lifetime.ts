@@ -27,7 +27,7 @@ export const checkWorkLifecycle = (
   noun: string,
   graceMs: number,
 ): string | undefined => {
-  const { reads, updates, precedes, isOverdue, report, name } = work
+  const { reads, updates, precedes, isOverdue, report, name, count } = work
   const seen = reads.filter(({ value }) => value.state !== 'unknown')
   for (const read of seen)
     if (!updates.some(({ outcome, start }) => outcome !== 'fail' && start < read.end))
@@ -35,6 +35,8 @@ export const checkWorkLifecycle = (
   const [known] = [...updates.filter(({ outcome }) => outcome === 'ok'), ...seen].sort(
     (a, b) => a.end - b.end,
   )
+  count('started', known !== undefined)
+  count('refused', reads.length > 0 && updates.every(({ outcome }) => outcome === 'fail'))
   if (known === undefined) return undefined
   const forgetting = reads.find((read) => read.value.state === 'unknown' && precedes(known, read))
   if (forgetting !== undefined)

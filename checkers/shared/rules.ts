@@ -43,6 +43,8 @@ export interface RuleContext<C extends Call> {
   name(step: KeyOperation): string
   /** Reports an anomaly. Only the first of each type is kept. */
   report(type: string, summary: string, ...proof: readonly (KeyOperation | undefined)[]): void
+  /** Counts a situation that tests a rule, under this name in the statistics. */
+  count(stat: string, times: number | boolean): void
   /** Adds steps to the proof of the anomaly with this type, unless it has some. */
   explain(type: string, listSteps: () => readonly string[]): void
 }
@@ -65,7 +67,7 @@ export const defineRuleChecker = <C extends Call>(
       end < b.start && (byMs === 0 || (history.timed && time[b.start]! - time[end]! >= byMs * 1e6))
     const healed = explainUnhealedFault(history) === undefined ? findLastFault(history) : Infinity
     const found = new Map<string, Anomaly>()
-    const stats = { keys: 0, reads: 0 }
+    const stats: Record<string, number> & { keys: number; reads: number } = { keys: 0, reads: 0 }
     let undecided: string | undefined
     for (const [key, steps] of readSteps(history, shapes, meter)) {
       const prefix = key === undefined ? '' : `key ${key}: `
@@ -82,6 +84,9 @@ export const defineRuleChecker = <C extends Call>(
           const positions = proof.flatMap((step) => step?.start ?? [])
           if (!found.has(type))
             found.set(type, makeAnomaly(history, type, prefix + summary, positions))
+        },
+        count: (stat, times) => {
+          stats[stat] = (stats[stat] ?? 0) + Number(times)
         },
         explain: (type, listSteps) => {
           const anomaly = found.get(type)

@@ -6,8 +6,11 @@
  *
  * Every key must start as nil, be written at most once and never be deleted. O(micro-operations · log).
  */
+
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { type History, OK } from '../core/history/history.ts'
+import { withRules } from '../core/rule.ts'
+import { pickIsolationRules } from '../rules/transactions.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
 import type { Meter } from '../shared/limits.ts'
 import {
@@ -103,23 +106,26 @@ const describeReverse = (
   }
 }
 
-export const causalReverseChecker = definePerKeyChecker('causal-reverse', (history, meter) => {
-  const converted = isPlainOperation(history) ? convertWithMissedRows(history, meter) : history
-  const transactions = buildTransactionColumns(converted, 'rw-register')
-  const { writer, unknownReason } = findSingleWriters(transactions)
-  const found: CausalReverse[] = []
-  for (const access of listReadWriteSets(transactions)) {
-    meter.step()
-    const reverse =
-      unknownReason === undefined ? findCausalReverse(transactions, writer, access) : undefined
-    if (reverse !== undefined) found.push(reverse)
-  }
-  const stats = { transactions: transactions.size, 'causal-reverse': found.length }
-  const shown = found
-    .slice(0, MAX_REPORTED)
-    .map((reverse) => describeReverse(transactions, writer, reverse))
-  return makeVerdict(shown, [unknownReason], stats, vacuousReason(transactions))
-})
+export const causalReverseChecker = withRules(
+  pickIsolationRules('real-time'),
+  definePerKeyChecker('causal-reverse', (history, meter) => {
+    const converted = isPlainOperation(history) ? convertWithMissedRows(history, meter) : history
+    const transactions = buildTransactionColumns(converted, 'rw-register')
+    const { writer, unknownReason } = findSingleWriters(transactions)
+    const found: CausalReverse[] = []
+    for (const access of listReadWriteSets(transactions)) {
+      meter.step()
+      const reverse =
+        unknownReason === undefined ? findCausalReverse(transactions, writer, access) : undefined
+      if (reverse !== undefined) found.push(reverse)
+    }
+    const stats = { transactions: transactions.size, 'causal-reverse': found.length }
+    const shown = found
+      .slice(0, MAX_REPORTED)
+      .map((reverse) => describeReverse(transactions, writer, reverse))
+    return makeVerdict(shown, [unknownReason], stats, vacuousReason(transactions))
+  }),
+)
 
 export default {
   summary: 'a client that sees a write also sees all writes acknowledged before it began',

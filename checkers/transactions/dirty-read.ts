@@ -4,9 +4,12 @@
  * - `dirty-read`: a read returned a value from a failed transaction. Read committed forbids this.
  * - `inconsistent-read`: rows that are written together were read with different values. Read atomic forbids this.
  */
+
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { FAIL, type History } from '../core/history/history.ts'
 import { NONE } from '../core/history/typed-arrays.ts'
+import { withRules } from '../core/rule.ts'
+import { pickIsolationRules } from '../rules/transactions.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
 import { listReadWriteSets, type ReadWriteSets, vacuousReason } from './isolation/accesses.ts'
 import { buildTransactionColumns, NULL_CODE, type TransactionColumns } from './isolation/columns.ts'
@@ -110,37 +113,40 @@ const describeInconsistentRead = (
   }
 }
 
-export const dirtyReadChecker = definePerKeyChecker('dirty-read', (history, meter) => {
-  const converted = isPlainOperation(history) ? convertToRowTransactions(history) : history
-  const transactions = buildTransactionColumns(converted, 'rw-register')
-  const writers = new WriterIndex(transactions)
-  const writer = makeWriterLookup(transactions, writers)
-  const dirty: (() => Anomaly)[] = []
-  const mixed: (() => Anomaly)[] = []
-  const wrote = [...listReadWriteSets(transactions)].map(({ writes }) => writes)
-  for (const access of listReadWriteSets(transactions)) {
-    meter.step()
-    const seen = [...access.reads.values()].map((at): RowRead => ({ at, writer: writer(at) }))
-    const aborted = seen.find(
-      (one) => one.writer !== NONE && transactions.outcome[one.writer] === FAIL,
+export const dirtyReadChecker = withRules(
+  pickIsolationRules('read-skew', 'aborted-read'),
+  definePerKeyChecker('dirty-read', (history, meter) => {
+    const converted = isPlainOperation(history) ? convertToRowTransactions(history) : history
+    const transactions = buildTransactionColumns(converted, 'rw-register')
+    const writers = new WriterIndex(transactions)
+    const writer = makeWriterLookup(transactions, writers)
+    const dirty: (() => Anomaly)[] = []
+    const mixed: (() => Anomaly)[] = []
+    const wrote = [...listReadWriteSets(transactions)].map(({ writes }) => writes)
+    for (const access of listReadWriteSets(transactions)) {
+      meter.step()
+      const seen = [...access.reads.values()].map((at): RowRead => ({ at, writer: writer(at) }))
+      const aborted = seen.find(
+        (one) => one.writer !== NONE && transactions.outcome[one.writer] === FAIL,
+      )
+      if (aborted !== undefined)
+        dirty.push(() => describeDirtyRead(transactions, access.one, aborted))
+      const pair = findInconsistentPair(transactions, wrote, seen)
+      if (pair !== undefined)
+        mixed.push(() => describeInconsistentRead(transactions, access.one, pair))
+    }
+    const stats = {
+      transactions: transactions.size,
+      'dirty-read': dirty.length,
+      'inconsistent-read': mixed.length,
+    }
+    const shown = [...dirty.slice(0, MAX_REPORTED), ...mixed.slice(0, MAX_REPORTED)].map((one) =>
+      one(),
     )
-    if (aborted !== undefined)
-      dirty.push(() => describeDirtyRead(transactions, access.one, aborted))
-    const pair = findInconsistentPair(transactions, wrote, seen)
-    if (pair !== undefined)
-      mixed.push(() => describeInconsistentRead(transactions, access.one, pair))
-  }
-  const stats = {
-    transactions: transactions.size,
-    'dirty-read': dirty.length,
-    'inconsistent-read': mixed.length,
-  }
-  const shown = [...dirty.slice(0, MAX_REPORTED), ...mixed.slice(0, MAX_REPORTED)].map((one) =>
-    one(),
-  )
-  const unknownReason = describeDuplicateWrites(transactions, writers, 'write')
-  return makeVerdict(shown, [unknownReason], stats, vacuousReason(transactions))
-})
+    const unknownReason = describeDuplicateWrites(transactions, writers, 'write')
+    return makeVerdict(shown, [unknownReason], stats, vacuousReason(transactions))
+  }),
+)
 
 export default {
   summary: 'no read shows an aborted transaction, or half a transaction',

@@ -7,8 +7,11 @@
  * Every key must be written at most once. Sort the reads of the same keys by how many writes they saw. Without a fork, each
  * read includes all writes of the previous one. O(reads · (keys + log reads)).
  */
+
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { appendTo } from '../core/maps.ts'
+import { withRules } from '../core/rule.ts'
+import { pickIsolationRules } from '../rules/transactions.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
 import type { Meter } from '../shared/limits.ts'
 import { findSingleWriters, listReadWriteSets } from './isolation/accesses.ts'
@@ -73,24 +76,27 @@ const describeFork = (
   }
 }
 
-export const longForkChecker = defineChecker('long-fork', (history, meter) => {
-  const transactions = buildTransactionColumns(history, 'rw-register')
-  const { writer, unknownReason } = findSingleWriters(transactions)
-  const groups = groupReadsByKeys(transactions, meter)
-  const forks = unknownReason === undefined ? [...groups.values()].flatMap(findForks) : []
-  const anomalies = forks
-    .slice(0, MAX_REPORTED)
-    .map((fork) => describeFork(transactions, writer, fork))
-  const sizes = [...groups.values()].map((group) => group.length)
-  const stats = { reads: sizes.reduce((sum, size) => sum + size, 0), forks: forks.length }
-  const compared = sizes.some((size) => size > 1)
-  return makeVerdict(
-    anomalies,
-    [unknownReason],
-    stats,
-    compared ? undefined : 'no two reads of the same keys completed',
-  )
-})
+export const longForkChecker = withRules(
+  pickIsolationRules('long-fork'),
+  defineChecker('long-fork', (history, meter) => {
+    const transactions = buildTransactionColumns(history, 'rw-register')
+    const { writer, unknownReason } = findSingleWriters(transactions)
+    const groups = groupReadsByKeys(transactions, meter)
+    const forks = unknownReason === undefined ? [...groups.values()].flatMap(findForks) : []
+    const anomalies = forks
+      .slice(0, MAX_REPORTED)
+      .map((fork) => describeFork(transactions, writer, fork))
+    const sizes = [...groups.values()].map((group) => group.length)
+    const stats = { reads: sizes.reduce((sum, size) => sum + size, 0), forks: forks.length }
+    const compared = sizes.some((size) => size > 1)
+    return makeVerdict(
+      anomalies,
+      [unknownReason],
+      stats,
+      compared ? undefined : 'no two reads of the same keys completed',
+    )
+  }),
+)
 
 export default {
   summary: 'all reads of several keys see the writes in the same order',

@@ -8,10 +8,13 @@
  *
  * If the level allows G2 or phantoms, they are counted in the statistics but not reported. O(operations · rows).
  */
+
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import { type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
 import { NotInModel, primitive, show } from '../core/model.ts'
+import { withRules } from '../core/rule.ts'
+import { predicateRules } from '../rules/invariants.ts'
 import { defineChecker, makeVerdict, unexpectedOperationError } from '../shared/define-checker.ts'
 import { pluralize } from '../shared/format.ts'
 import { isForbiddenAtLevel } from '../shared/isolation-lattice.ts'
@@ -104,45 +107,59 @@ const findAbortedReads = (history: History): readonly Anomaly[] => {
 }
 
 export const createPredicateChecker = (level: string): Checker =>
-  defineChecker('predicate', (history, meter) => {
-    const { type, process, partner, f, key, index } = history.columns
-    const inserts = new Map<Key, number[]>()
-    const phantoms: Anomaly[] = []
-    let scans = 0
-    for (let position = 0; position < history.length; position++) {
-      if (type[position] !== INVOKE || process[position] === NEMESIS) continue
-      meter.step()
-      const name = history.fs[f[position]!]!
-      if (name !== 'insert' && name !== 'scan')
-        throw unexpectedOperationError(history, position, '"insert" or "scan"')
-      if (key[position] === NONE)
-        throw new NotInModel(`operation ${index[position]}: no key: expected that of the rows`)
-      const completion = partner[position]!
-      if (completion === NONE || type[completion] !== OK) continue
-      const rowKey = history.keys[key[position]!]!
-      if (name === 'insert') {
-        appendTo(inserts, rowKey, position)
-      } else {
-        scans++
-        phantoms.push(...findPhantoms(history, position, completion))
+  withRules(
+    [
+      isForbiddenAtLevel(level, 'G2') && predicateRules['write-skew'],
+      isForbiddenAtLevel(level, 'G-single') && predicateRules.phantom,
+      isForbiddenAtLevel(level, 'G1a') && predicateRules['aborted-read'],
+    ],
+    defineChecker('predicate', (history, meter) => {
+      const { type, process, partner, f, key, index } = history.columns
+      const inserts = new Map<Key, number[]>()
+      const phantoms: Anomaly[] = []
+      let scans = 0
+      for (let position = 0; position < history.length; position++) {
+        if (type[position] !== INVOKE || process[position] === NEMESIS) continue
+        meter.step()
+        const name = history.fs[f[position]!]!
+        if (name !== 'insert' && name !== 'scan')
+          throw unexpectedOperationError(history, position, '"insert" or "scan"')
+        if (key[position] === NONE)
+          throw new NotInModel(`operation ${index[position]}: no key: expected that of the rows`)
+        const completion = partner[position]!
+        if (completion === NONE || type[completion] !== OK) continue
+        const rowKey = history.keys[key[position]!]!
+        if (name === 'insert') {
+          appendTo(inserts, rowKey, position)
+        } else {
+          scans++
+          phantoms.push(...findPhantoms(history, position, completion))
+        }
       }
-    }
-    const skews = [...inserts]
-      .map(([rowKey, positions]) => [rowKey, findRivals(history, positions)] as const)
-      .filter(([, positions]) => positions.length > 1)
-    const shown = skews
-      .slice(0, MAX_REPORTED)
-      .map(([rowKey, positions]) => describeSkew(history, rowKey, positions))
-    const stats = { keys: inserts.size, scans, G2: skews.length, phantom: phantoms.length }
-    // A phantom is a G-single: the first read misses the insert (rw), and the second read sees it (wr).
-    const anomalies = [
-      ...(isForbiddenAtLevel(level, 'G2') ? shown : []),
-      ...(isForbiddenAtLevel(level, 'G-single') ? phantoms.slice(0, MAX_REPORTED) : []),
-      ...(isForbiddenAtLevel(level, 'G1a') ? findAbortedReads(history).slice(0, MAX_REPORTED) : []),
-    ]
-    const done = inserts.size + scans
-    return makeVerdict(anomalies, [], stats, done === 0 ? 'no insert or scan completed' : undefined)
-  })
+      const skews = [...inserts]
+        .map(([rowKey, positions]) => [rowKey, findRivals(history, positions)] as const)
+        .filter(([, positions]) => positions.length > 1)
+      const shown = skews
+        .slice(0, MAX_REPORTED)
+        .map(([rowKey, positions]) => describeSkew(history, rowKey, positions))
+      const stats = { keys: inserts.size, scans, G2: skews.length, phantom: phantoms.length }
+      // A phantom is a G-single: the first read misses the insert (rw), and the second read sees it (wr).
+      const anomalies = [
+        ...(isForbiddenAtLevel(level, 'G2') ? shown : []),
+        ...(isForbiddenAtLevel(level, 'G-single') ? phantoms.slice(0, MAX_REPORTED) : []),
+        ...(isForbiddenAtLevel(level, 'G1a')
+          ? findAbortedReads(history).slice(0, MAX_REPORTED)
+          : []),
+      ]
+      const done = inserts.size + scans
+      return makeVerdict(
+        anomalies,
+        [],
+        stats,
+        done === 0 ? 'no insert or scan completed' : undefined,
+      )
+    }),
+  )
 
 export const predicateChecker = createPredicateChecker('serializable')
 

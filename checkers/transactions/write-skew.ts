@@ -7,7 +7,10 @@
  * Every key must start as nil and be written at most once, so a transaction that reads nil precedes the key's writer.
  * O(micro-operations).
  */
+
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
+import { withRules } from '../core/rule.ts'
+import { pickIsolationRules } from '../rules/transactions.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
 import {
   findSingleWriters,
@@ -72,16 +75,19 @@ const describeSkew = (
   }
 }
 
-export const writeSkewChecker = defineChecker('write-skew', (history, meter) => {
-  const transactions = buildTransactionColumns(history, 'rw-register')
-  const { writer, unknownReason } = findSingleWriters(transactions)
-  const all = [...listReadWriteSets(transactions)]
-  meter.poll()
-  const skews = unknownReason === undefined ? findSkews(transactions, writer, all) : []
-  const stats = { transactions: transactions.size, 'write-skew': skews.length }
-  const shown = skews.slice(0, MAX_REPORTED).map((skew) => describeSkew(transactions, skew))
-  return makeVerdict(shown, [unknownReason], stats, vacuousReason(transactions))
-})
+export const writeSkewChecker = withRules(
+  pickIsolationRules('write-skew'),
+  defineChecker('write-skew', (history, meter) => {
+    const transactions = buildTransactionColumns(history, 'rw-register')
+    const { writer, unknownReason } = findSingleWriters(transactions)
+    const all = [...listReadWriteSets(transactions)]
+    meter.poll()
+    const skews = unknownReason === undefined ? findSkews(transactions, writer, all) : []
+    const stats = { transactions: transactions.size, 'write-skew': skews.length }
+    const shown = skews.slice(0, MAX_REPORTED).map((skew) => describeSkew(transactions, skew))
+    return makeVerdict(shown, [unknownReason], stats, vacuousReason(transactions))
+  }),
+)
 
 export default {
   summary: 'no write skew between pairs of transactions',

@@ -12,5 +12,5 @@ import { checkConvergence } from './causality/patterns.ts'
 
 export default {
   summary: 'causal consistency in which all replicas agree on one order of the writes',
-  ...defineLevel(checkConvergence),
+  ...defineLevel(checkConvergence, 'causal'),
 } satisfies CheckerPlugin

@@ -12,5 +12,5 @@ import { checkCausalMemory } from './causality/session-orders.ts'
 
 export default {
   summary: 'each session sees all writes in an order that respects causality',
-  ...defineLevel(checkCausalMemory),
+  ...defineLevel(checkCausalMemory, 'causal'),
 } satisfies CheckerPlugin

@@ -12,5 +12,5 @@ import { checkCausality } from './causality/patterns.ts'
 
 export default {
   summary: 'causally related writes are seen in order; concurrent writes in any order',
-  ...defineLevel(checkCausality),
+  ...defineLevel(checkCausality, 'causal'),
 } satisfies CheckerPlugin

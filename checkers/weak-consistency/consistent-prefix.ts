@@ -7,10 +7,13 @@
  * This equals sequential consistency once each session's reads are moved to a separate process, so the checker rewrites the
  * history that way and runs the sequential checker.
  */
+
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import { FAIL, type History, HistoryBuilder, NONE } from '../core/history/history.ts'
 import type { Model, RegisterSettings } from '../core/model.ts'
+import { withRules } from '../core/rule.ts'
 import casRegister from '../models/cas-register.ts'
+import { objectRules, sessionRules } from '../rules/registers.ts'
 import { type RegisterColumns, toRegisterColumns } from '../shared/registers/registers.ts'
 import { sequential } from '../strong-consistency/sequential/index.ts'
 import { describeAction, describeProcess } from './causality/describe-operation.ts'
@@ -22,15 +25,14 @@ const against = (model: Model): Checker | string =>
     ? `only histories of registers can be judged, and the model ${model.name} is none`
     : consistentPrefix(model, model.registers)
 
-const consistentPrefix =
-  (model: Model, settings: RegisterSettings): Checker =>
-  (history, limits) => {
+const consistentPrefix = (model: Model, settings: RegisterSettings): Checker =>
+  withRules([objectRules.phantom, sessionRules['consistent-prefix']], (history, limits) => {
     const verdict = sequential(model)(splitReadersFromWriters(history), limits)
     if (verdict.valid !== false) return verdict
     const [first, ...rest] = verdict.anomalies
     const restate = (anomaly: Anomaly): Anomaly => describeAnomaly(history, settings, anomaly)
     return { ...verdict, anomalies: [restate(first), ...rest.map(restate)] }
-  }
+  })
 
 /** Splits each process in two: one for its writes, and one for its reads and failed compare-and-sets. */
 const splitReadersFromWriters = (history: History): History => {

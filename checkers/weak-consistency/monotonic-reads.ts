@@ -13,7 +13,9 @@ import { findThinAirReads } from './causality/patterns.ts'
 
 export default {
   summary: 'the reads of a session never go back',
-  ...defineLevel((sessions, meter) =>
-    mergeSessionSearchResults(findThinAirReads(sessions), findNonMonotonicReads(sessions, meter)),
+  ...defineLevel(
+    (sessions, meter) =>
+      mergeSessionSearchResults(findThinAirReads(sessions), findNonMonotonicReads(sessions, meter)),
+    'monotonic-reads',
   ),
 } satisfies CheckerPlugin

@@ -11,5 +11,5 @@ import { checkPram } from './causality/session-orders.ts'
 
 export default {
   summary: 'each session sees the writes of another session in the order in which they were made',
-  ...defineLevel(checkPram),
+  ...defineLevel(checkPram, 'pram'),
 } satisfies CheckerPlugin

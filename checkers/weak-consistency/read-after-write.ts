@@ -7,9 +7,12 @@
  * A delete is a write of null, and values may repeat. A compare-and-set counts as a write if it may have succeeded, and as a
  * read if it failed and reports the value. Its condition is not checked. O(n).
  */
+
 import type { Anomaly, CheckerPlugin } from '../core/checker.ts'
 import { NONE } from '../core/history/history.ts'
 import { show } from '../core/model.ts'
+import { withRules } from '../core/rule.ts'
+import { objectRules } from '../rules/registers.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
 import { makeAnomaly } from '../shared/format.ts'
 import type { Meter } from '../shared/limits.ts'
@@ -24,16 +27,19 @@ interface WrongRead {
   readonly newest: number
 }
 
-const check = definePerKeyChecker('read-after-write', (history, meter) => {
-  const registers = toRegisterColumns(history, { initial: null, failedCas: 'observe', cas: true })
-  const { reads, readsAfterWrite, wrong } = findWrongReads(registers, meter)
-  return makeVerdict(
-    [wrong[0] && describeRead(registers, wrong[0])],
-    [],
-    { reads, wrongReads: wrong.length },
-    readsAfterWrite === 0 ? 'no read began after an acknowledged write' : undefined,
-  )
-})
+const check = withRules(
+  [objectRules['stale-read'], objectRules.phantom],
+  definePerKeyChecker('read-after-write', (history, meter) => {
+    const registers = toRegisterColumns(history, { initial: null, failedCas: 'observe', cas: true })
+    const { reads, readsAfterWrite, wrong } = findWrongReads(registers, meter)
+    return makeVerdict(
+      [wrong[0] && describeRead(registers, wrong[0])],
+      [],
+      { reads, wrongReads: wrong.length },
+      readsAfterWrite === 0 ? 'no read began after an acknowledged write' : undefined,
+    )
+  }),
+)
 
 const findWrongReads = (registers: RegisterColumns, meter: Meter) => {
   const { history, size, start, end, observed, installed, versions } = registers

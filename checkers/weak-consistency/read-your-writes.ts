@@ -16,10 +16,12 @@ import { findThinAirReads } from './causality/patterns.ts'
 
 export default {
   summary: 'a session sees its own writes',
-  ...defineLevel((sessions, meter) =>
-    mergeSessionSearchResults(
-      findThinAirReads(sessions),
-      findReadYourWritesViolations(sessions, meter),
-    ),
+  ...defineLevel(
+    (sessions, meter) =>
+      mergeSessionSearchResults(
+        findThinAirReads(sessions),
+        findReadYourWritesViolations(sessions, meter),
+      ),
+    'read-your-writes',
   ),
 } satisfies CheckerPlugin

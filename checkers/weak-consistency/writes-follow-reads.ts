@@ -12,5 +12,5 @@ import { checkSessionGuarantee } from './causality/session-guarantees.ts'
 export default {
   summary:
     'a client that sees a write also sees what the writer had read before; includes monotonic reads',
-  ...defineLevel(checkSessionGuarantee('writes-follow-reads')),
+  ...defineLevel(checkSessionGuarantee('writes-follow-reads'), 'writes-follow-reads'),
 } satisfies CheckerPlugin

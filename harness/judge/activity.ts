@@ -60,9 +60,10 @@ export const measureActivity = (
 ): Activity => {
   const installed = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
   // In containers, episodes that the system cannot have noticed are left out, such as a partition of idle links.
-  const unnoticed = backendTraits[run.backend].hasContainers
-    ? readUnnoticedEpisodes(history)
-    : new Map()
+  const unnoticed = readUnnoticedEpisodes(
+    history,
+    backendTraits[run.backend].hasContainers ? 'all' : 'unfired',
+  )
   const noticed = installed.filter(({ episode }) => !unnoticed.has(episode))
   const { leaders, leaderChanges } = readRunEvents(history)
   return {

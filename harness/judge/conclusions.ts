@@ -1,4 +1,5 @@
 /** Combines the verdicts of several runs into the result of a test or a search, with or without an expected violation. */
+
 import {
   type Conclusion,
   conclude,
@@ -8,9 +9,11 @@ import {
   outcomes,
   type Reason,
 } from '../../results/outcome.ts'
+import { mergeRules } from '../../results/report/rules.ts'
+import type { JudgedRule } from '../../results/rules.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 
-type Judged = Pick<VerdictRecord, 'outcome' | 'reasons' | 'anomalies'>
+type Judged = Pick<VerdictRecord, 'outcome' | 'reasons' | 'anomalies' | 'rules'>
 
 /** The result of several runs. If the user expected a violation, `expected` says whether it was found. */
 export interface CombinedConclusion extends Conclusion {
@@ -63,6 +66,8 @@ export class OutcomeTally {
   readonly counts = Object.fromEntries(outcomes.map((one) => [one, 0])) as Record<Outcome, number>
   /** One example reason per outcome, taken from the first run with that outcome. */
   readonly examples: Partial<Record<Outcome, Reason>> = {}
+  /** The rules of all runs, merged. */
+  rules: readonly JudgedRule[] = []
   private readonly anomalies = new Set<string>()
   private abandonment: Reason | undefined
 
@@ -71,7 +76,8 @@ export class OutcomeTally {
   }
 
   /** @param name the run, for messages, such as `seed 7` */
-  add({ outcome, reasons, anomalies }: Judged, name: string): void {
+  add({ outcome, reasons, anomalies, rules = [] }: Judged, name: string): void {
+    this.rules = mergeRules([...this.rules, ...rules])
     this.counts[outcome]++
     const named = reasons.map((reason) => ({ ...reason, message: `${name}: ${reason.message}` }))
     if (named[0]) this.examples[outcome] ??= named[0]

@@ -1,6 +1,9 @@
 /** User-defined checkers. If one throws or returns a malformed result, the verdict is unknown and schism keeps running. */
+
 import type { CheckerPlugin, Limits, Verdict } from '../../checkers/core/checker.ts'
 import type { Call, History } from '../../checkers/core/history/history.ts'
+import { ALL_OTHERS, type Rule, withRules } from '../../checkers/core/rule.ts'
+import { successes } from '../../checkers/rules/situations.ts'
 import { asDefinition } from '../base/define.ts'
 import { messageOf } from '../base/errors.ts'
 import type { DataType, DataTypes } from '../plugin/data-types.ts'
@@ -45,7 +48,7 @@ export const defineChecker = <T extends DataType | undefined = undefined>({
   asDefinition('checker', {
     summary,
     ...(dataType !== undefined && { dataType }),
-    check: (history: History, limits: Limits): Verdict => {
+    check: withRules([describeRule(summary)], (history: History, limits: Limits): Verdict => {
       try {
         const verdict = check(history as never, limits)
         const problem = findProblem(verdict)
@@ -53,8 +56,18 @@ export const defineChecker = <T extends DataType | undefined = undefined>({
       } catch (error) {
         return unknown(`threw: ${messageOf(error)}`)
       }
-    },
+    }),
   })
+
+/** The summary of a user's checker is its one rule. */
+const describeRule = (summary: string): Rule => ({
+  name: 'own',
+  says: summary,
+  broken: `broke the rule "${summary}"`,
+  source: 'your own checker',
+  situation: successes,
+  anomalies: ALL_OTHERS,
+})
 
 const unknown = (what: string): Verdict => ({ valid: 'unknown', reason: `the checker ${what}` })
 

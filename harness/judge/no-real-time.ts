@@ -2,7 +2,9 @@
  * Checks histories that have no real-time order. Only the order within each process is known; the interleaving is a guess.
  * So only levels that ignore real time apply, and the verdict must not mention levels that depend on the guess.
  */
+
 import type { Checker, Stats } from '../../checkers/core/checker.ts'
+import { withRules } from '../../checkers/core/rule.ts'
 import {
   isolationLevels,
   listImpliedLevels,
@@ -84,12 +86,11 @@ export const describeDefaults = ({ model, consistency = [] }: CheckerChoice): st
   consistency.map((level) => ` --consistency ${level}`).join('')
 
 /** Removes real-time levels and anomalies from the statistics of a transaction checker. */
-export const omitRealTimeLevelsFromStats =
-  (check: Checker): Checker =>
-  (history, limits) => {
+export const omitRealTimeLevelsFromStats = (check: Checker): Checker =>
+  withRules(check.rules, (history, limits) => {
     const verdict = check(history, limits)
     return verdict.stats === undefined ? verdict : { ...verdict, stats: restrict(verdict.stats) }
-  }
+  })
 
 const restrict = ({ undecided, ...stats }: Stats): Stats => {
   const listed = (text: Stats[string] | undefined): string[] =>

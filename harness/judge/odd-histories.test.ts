@@ -5,8 +5,8 @@ import { expect, test } from 'vitest'
 import type { Checker, Limits } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { answersChecker } from '../../checkers/run/answers.ts'
-import { crashChecker } from '../../checkers/run/processes.ts'
-import { recoveryChecker } from '../../checkers/run/recovery.ts'
+import { createCrashChecker } from '../../checkers/run/processes.ts'
+import { createRecoveryChecker } from '../../checkers/run/recovery.ts'
 import { readEpisodes } from '../../checkers/shared/fault-events.ts'
 import { lines } from '../../checkers/testing/histories.ts'
 import {
@@ -27,6 +27,9 @@ import {
 import { inferModel } from './infer-model.ts'
 import { makeVerdictRecord } from './record.ts'
 import { reportForeignHistory } from './report.ts'
+
+const crashChecker = createCrashChecker({ mayRefuseTornFiles: true })
+const recoveryChecker = createRecoveryChecker({ isVirtualTime: false })
 
 const checkers = await loadAllCheckers()
 

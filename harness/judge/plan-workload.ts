@@ -1,15 +1,16 @@
 /** Derives the generators and checkers of a run from its record. */
 
 import type { Checker } from '../../checkers/core/checker.ts'
+import { withRules } from '../../checkers/core/rule.ts'
 import { answersChecker } from '../../checkers/run/answers.ts'
 import { assertionChecker } from '../../checkers/run/assertions.ts'
 import { completionChecker } from '../../checkers/run/completion.ts'
 import { createFaultEffectChecker } from '../../checkers/run/faults.ts'
 import { excuseOutages } from '../../checkers/run/outage.ts'
 import { createPerformanceChecker } from '../../checkers/run/performance.ts'
-import { crashChecker } from '../../checkers/run/processes.ts'
+import { createCrashChecker } from '../../checkers/run/processes.ts'
 import { createProgressChecker } from '../../checkers/run/progress.ts'
-import { recoveryChecker } from '../../checkers/run/recovery.ts'
+import { createRecoveryChecker } from '../../checkers/run/recovery.ts'
 import { relaxForScript } from '../../checkers/run/script.ts'
 import type { RequestedLoad } from '../../checkers/run/slow-host.ts'
 import { excuseForcedDataLoss } from '../../checkers/run/tolerance.ts'
@@ -23,6 +24,7 @@ import { readOwnOptions } from '../base/options.ts'
 import { random } from '../base/random.ts'
 import type { Plan, Workload } from '../plugin/workload.ts'
 import { findJudgedPromise, findLevel, noteAllowedAnomalies } from './promise.ts'
+import { requireMainRules } from './rules.ts'
 
 type Checkers = Plan['checkers']
 
@@ -104,7 +106,11 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
     name,
     excuseOutages(
       check === progress || check === performance ? 'liveness' : 'final reads',
-      excuseForcedDataLoss(isScripted ? relaxForScript(check, workload.safe) : check),
+      excuseForcedDataLoss(
+        isScripted
+          ? relaxForScript(check, workload.safe)
+          : requireMainRules(check, run.concurrency),
+      ),
     ),
   ])
   return { ...plan, checkers: withRunCheckers(run, Object.fromEntries(wrapped)) }
@@ -118,12 +124,22 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
 export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   const { schedule, lenientFaults, backend } = run
   const hasServers = backendTraits[backend].runsImages === true && !testsProgram(run)
+  // The built-in systems document what they do about torn files. A user's system must start again, unless the user says otherwise.
+  const mayRefuseTornFiles = run.userSystem === undefined || run.acceptFailedRestart === true
+  const crashes = excuseOutages(
+    'exits',
+    excuseForcedDataLoss(createCrashChecker({ mayRefuseTornFiles })),
+  )
   const first = {
-    'run-processes': excuseOutages('exits', excuseForcedDataLoss(crashChecker)),
+    // schism does not see the processes of servers that somebody else has started.
+    'run-processes': backendTraits[backend].isExternal ? withRules([], crashes) : crashes,
     'run-answers': answersChecker,
   }
   const last = {
-    'run-recovery': excuseOutages('liveness', recoveryChecker),
+    'run-recovery': excuseOutages(
+      'liveness',
+      createRecoveryChecker({ isVirtualTime: backendTraits[backend].isDeterministic }),
+    ),
     'run-completion': completionChecker,
     'run-faults': createFaultEffectChecker({
       planned: schedule.episodes.length,

@@ -1,5 +1,6 @@
 /** Runs checkers on a history and records their verdict. Stored runs, in-memory runs and imported histories all use it. */
-import { type Checker, combineValidity, type Verdict } from '../../checkers/core/checker.ts'
+
+import { type Checker, combineValidity } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { explainNoSuccess } from '../../checkers/run/stats.ts'
 import { defined } from '../../results/defined.ts'
@@ -8,6 +9,7 @@ import type { FoundAnomaly, VerdictRecord } from '../../results/run.ts'
 import { mapStrings } from '../base/foreign-text.ts'
 import { maskSecrets } from '../base/secrets.ts'
 import type { RunningLimits } from './limits.ts'
+import { judgeRules, type RuledVerdict } from './rules.ts'
 
 /**
  * @param input the folder or file of the history, for the record
@@ -21,11 +23,15 @@ export const judgeHistory = (
   onViolation?: (soFar: VerdictRecord) => void,
 ): VerdictRecord => {
   const stoppedBy: Record<string, Reason | undefined> = {}
-  const verdicts: Record<string, Verdict> = {}
+  const verdicts: Record<string, RuledVerdict> = {}
   for (const [name, check] of Object.entries(checkers)) {
     limits.takeExceeded()
-    const verdict = mapStrings(check(history, limits), maskSecrets)
+    const found = check(history, limits)
     stoppedBy[name] = limits.takeExceeded()
+    // A checker that has used up its limits has decided no rule, and leaves no time to count their situations.
+    const rules =
+      stoppedBy[name] !== undefined && found.valid === 'unknown' ? [] : (check.rules ?? [])
+    const verdict = mapStrings(judgeRules(rules, found, history), maskSecrets)
     verdicts[name] = verdict
     if (verdict.valid === false)
       onViolation?.({ ...makeVerdictRecord(input, verdicts, stoppedBy), events: history.length })
@@ -41,12 +47,18 @@ export const judgeHistory = (
 /** Combines the verdicts of checkers. @param stoppedBy the limit that stopped a checker, by its name */
 export const makeVerdictRecord = (
   input: string,
-  checkers: Readonly<Record<string, Verdict>>,
+  checkers: Readonly<Record<string, RuledVerdict>>,
   stoppedBy: Readonly<Record<string, Reason | undefined>> = {},
 ): VerdictRecord => {
   const entries = Object.entries(checkers)
   const anomalies = entries.flatMap(([checker, verdict]): FoundAnomaly[] =>
-    verdict.valid === false ? verdict.anomalies.map((anomaly) => ({ ...anomaly, checker })) : [],
+    verdict.valid === false
+      ? verdict.anomalies.map((anomaly, nth) => ({
+          ...anomaly,
+          checker,
+          ...defined({ rule: verdict.brokenRules?.[nth] }),
+        }))
+      : [],
   )
   const reasons = entries.flatMap(([checker, verdict]): Reason[] => {
     if (verdict.valid !== 'unknown') return []
@@ -56,9 +68,18 @@ export const makeVerdictRecord = (
   return {
     version: 1,
     input,
-    ...conclude(reasons, anomalies.length > 0),
+    // An untested rule is often the consequence of another reason, so it comes last.
+    ...conclude(
+      reasons.toSorted(
+        (a, b) => Number(a.code === 'rule-not-tested') - Number(b.code === 'rule-not-tested'),
+      ),
+      anomalies.length > 0,
+    ),
     valid: combineValidity(entries.map(([, { valid }]) => valid)),
     anomalies,
+    rules: entries.flatMap(([checker, { rules = [] }]) =>
+      rules.map((rule) => ({ checker, ...rule })),
+    ),
     checkers: Object.fromEntries(
       entries.map(([name, { valid, stats }]) => [name, { valid, ...defined({ stats }) }]),
     ),

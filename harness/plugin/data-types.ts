@@ -208,8 +208,15 @@ export type LockCall =
         readonly notifications?: number
       }
     }
-  /** Invoked with null. Completes with `renewed` if the client renews leases, and had no reason to doubt this one until now. */
-  | { readonly f: 'release'; readonly key?: Key; readonly value: { readonly renewed: true } | null }
+  /**
+   * Invoked with null. Completes with `renewed` if the client renews leases, and had no reason to doubt this one until now.
+   * No client gets a call with `dies`: the workload closes the client instead.
+   */
+  | {
+      readonly f: 'release'
+      readonly key?: Key
+      readonly value: { readonly renewed: true } | { readonly dies: true } | null
+    }
 
 /** Reads are invoked with null. Completes with the same list, including the values read. */
 export interface MultiRegisterCall {

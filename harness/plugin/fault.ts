@@ -74,6 +74,8 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * Called just before the heal. In containers, a fault whose episodes all get a warning counts as having had no effect.
    */
   remark?(cluster: Cluster, injection: Injection<D>): Promise<string | undefined>
+  /** Set if `inject` only arms the fault, and `remark` means that it never fired. It then has no effect on any backend. */
+  readonly firesLater?: true
   /** Undoes everything that `inject` can do. Idempotent, and independent of any state that `inject` kept. */
   heal(cluster: Cluster): Promise<void>
   /** Whether the fault is gone. */

@@ -18,11 +18,13 @@ export interface Plan<C extends Call = Call> {
    * function gets the keys that clients used, in the order of their first use.
    */
   readonly final?: Generator<C> | ((keys: readonly Key[]) => Generator<C>)
+  /** Set if the clients hold something, such as a lock. The final calls then use the same clients, even if some nodes have none. */
+  readonly keepsClients?: true
   /** Called with every client event, for final reads that depend on which writes were acknowledged. */
   observe?(event: HistoryEvent<C>): void
   /**
-   * Wraps each client, so that it refuses calls that the generator would never make. A minimized or handwritten plan can
-   * contain such calls, and the system must not be blamed for how its client handles them.
+   * Wraps each client, for example so that it refuses calls that the generator would never make. A minimized or
+   * handwritten plan can contain such calls, and the system must not be blamed for how its client handles them.
    */
   guard?(client: Client<C>): Client<C>
   /** The checkers, keyed by their names in the verdict. */

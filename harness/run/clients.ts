@@ -1,4 +1,5 @@
 /** Drives the clients during the main phase. */
+
 import { once } from 'node:events'
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -9,7 +10,8 @@ import { random } from '../base/random.ts'
 import type { Recorder } from '../base/recorder.ts'
 import type { Generator } from '../plugin/generator.ts'
 import type { Plan } from '../plugin/workload.ts'
-import { script, stagger, stream } from './generators/index.ts'
+import { script, stream } from './generators/index.ts'
+import { staggerInBursts } from './generators/limits.ts'
 import type { Interpreter, InterpreterOptions } from './interpreter.ts'
 import type { Injector } from './schedule/injector.ts'
 
@@ -52,7 +54,7 @@ const runWorkload = async (context: ClientsContext): Promise<Generator> => {
   }
   const until = clock.now() + seconds(run.timeLimitS)
   const chance = stream(random(run.seed).fork('rate').seed)
-  const paced = stagger(seconds(1 / run.rate), chance, plan.generator)
+  const paced = staggerInBursts(seconds(1 / run.rate), chance, plan.generator)
   const hasIdleClients = run.schedule.episodes.some(({ idleClients }) => idleClients !== undefined)
   const serving = run.members.filter(({ serves }) => serves)
   const idleUntil = (thread: number): number => {

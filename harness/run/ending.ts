@@ -151,7 +151,7 @@ export class RunEnding {
     recorder.recordObservation({ kind: 'phase', phase: 'final' })
     const final = typeof plan.final === 'function' ? plan.final(keys) : plan.final
     if (final === undefined) return
-    const interpreter = this.context.reachEachNode()
+    const interpreter = plan.keepsClients ? this.context.interpreter : this.context.reachEachNode()
     this.stalled = stall.watch()
     const signal = AbortSignal.any([this.context.signal, this.stalled])
     const before = { calls: answers.calls, answers: answers.answers }

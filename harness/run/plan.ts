@@ -119,6 +119,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     workload: workloadName,
     faults,
     schedule,
+    ...defined({ title: findTitle(request, schedule) }),
     nodes,
     members: [...members, ...servingHelpers].map((member) => ({ ...member })),
     claim,
@@ -128,6 +129,10 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     environment: host,
   }
 }
+
+/** A known bug brings its title with the request, and a plan with its file. */
+const findTitle = ({ title }: RunRequest, schedule: Schedule): RunRecord['title'] =>
+  title ?? (schedule.title === undefined ? undefined : { text: schedule.title })
 
 /**
  * Returns the requested or default number of nodes. `place` prefixes the error message.

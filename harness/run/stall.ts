@@ -1,6 +1,6 @@
 /** Detects during a run that the system has violated its progress promise, so that the final reads stop waiting for it. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
+import { isPlannedDeath, MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { milliseconds } from '../base/clock.ts'
 import { isAnswered } from './answers.ts'
@@ -9,6 +9,7 @@ export class StallDetector {
   /** When the first operation after the last answer or fault began, ns. */
   private since: number | undefined
   private failures = 0
+  private isOver = false
   private listener = (): void => {}
 
   constructor(private readonly run: Pick<RunRecord, 'progress' | 'concurrency'>) {}
@@ -16,7 +17,8 @@ export class StallDetector {
   handleEvent(event: HistoryEvent): void {
     const { process, type, f, time } = event
     const { progress, concurrency } = this.run
-    if (progress === undefined || (process === 'nemesis' && f === 'observe')) return
+    this.isOver ||= f === 'release' && isPlannedDeath(event.value)
+    if (progress === undefined || this.isOver || (process === 'nemesis' && f === 'observe')) return
     if (process === 'nemesis' || isAnswered(event)) {
       this.since = undefined
       this.failures = 0

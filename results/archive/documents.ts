@@ -3,12 +3,14 @@
  * commands' output against them. A document's `version` changes when a field is removed or changes its meaning; new fields
  * may be added at any time. The commands themselves do not load this module.
  */
+
 import { z } from 'zod'
 import { branchesRecord } from '../branches.ts'
 import { campaignRecord } from '../campaign.ts'
 import { ciRecord } from '../ci/record.ts'
 import { findingPlan, huntRecord } from '../finding.ts'
 import { outcomes } from '../outcome.ts'
+import { judgedRule } from '../rules.ts'
 import { runRecord } from '../run.ts'
 import { violationShare } from '../violation-share.ts'
 import { runDifference } from './difference.ts'
@@ -107,6 +109,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
         'distinct pairs of a message type (in containers: an outcome) and a set of active faults',
       ),
       lastNew: count.describe('number of runs after which the last new situation occurred'),
+      rules: z.array(judgedRule).describe('each rule, with its best result in any run'),
       assertions: z
         .record(z.string(), count)
         .describe('assertion inside the system → number of runs that reached it'),

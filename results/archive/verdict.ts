@@ -2,8 +2,10 @@
  * The schema of a stored or printed verdict; `VerdictRecord` is derived from it. Parsing drops unknown fields, which a later
  * version may have added.
  */
+
 import { z } from 'zod'
 import { outcomes, reasonCodes } from '../outcome.ts'
+import { judgedRule } from '../rules.ts'
 
 const index = z.number().int().nonnegative()
 const key = z.union([z.string(), z.number()])
@@ -70,7 +72,16 @@ export const verdictRecord = z.object({
     .readonly()
     .describe('errors, and why checkers have no verdict; worst first'),
   valid: valid.describe('what the checkers say together, whatever else has happened'),
-  anomalies: z.array(anomaly.extend({ checker: z.string() })),
+  anomalies: z.array(
+    anomaly.extend({
+      checker: z.string(),
+      rule: z.string().exactOptional().describe('name of the rule that it breaks'),
+    }),
+  ),
+  rules: z
+    .array(judgedRule)
+    .exactOptional()
+    .describe('each rule, and whether it was tested and held'),
   checkers: z
     .record(z.string(), z.object({ valid, stats: stats.exactOptional() }))
     .describe('result of each checker, by name'),

@@ -39,8 +39,14 @@ const simulateWorkload = (
 
 test('a lock release wakes many waiters with the herd recipe, but only about one with the queue recipe', async () => {
   const count = async (recipe: string) =>
-    (await simulateWorkload('zookeeper-like', 'lock', { recipe, locks: '1', 'hold-ms': '80' }))
-      .verdicts.stats!.stats!.notificationsPerRelease
+    (
+      await simulateWorkload('zookeeper-like', 'lock', {
+        recipe,
+        locks: '1',
+        'hold-ms': '80',
+        'stall-ms': '0',
+      })
+    ).verdicts.stats!.stats!.notificationsPerRelease
   expect(await count('herd')).toBeGreaterThan(5)
   expect(await count('queue')).toBeLessThan(1.2)
 })

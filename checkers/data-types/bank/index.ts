@@ -13,8 +13,11 @@
  * In a history without `open`, the expected total is the `total` option or else the most frequent total, and empty accounts
  * may disappear. O(reads · accounts).
  */
+
 import type { Anomaly, Checker, CheckerPlugin } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
+import { withRules } from '../../core/rule.ts'
+import { bankRules } from '../../rules/invariants.ts'
 import { defineOptions, type PartialOptions } from '../../shared/checker-options.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { abbreviateList, pluralize } from '../../shared/format.ts'
@@ -50,37 +53,45 @@ export const createBankChecker = (
   { negative, total }: PartialOptions<typeof options>,
   allowed: AllowedAnomalies = {},
 ): Checker =>
-  definePerKeyChecker('bank', (history, meter) => {
-    const accounts = readAccounts(history, meter)
-    const { opened } = accounts
-    const reads = allowed.staleReads
-      ? dropReadsBeforeOpen(accounts, allowed, isCutOff(history))
-      : accounts.reads
-    const summed = allowed.wrongTotals ? [] : reads
-    const isOpened = opened.size > 0
-    const all = isOpened
-      ? sumBalances([...opened.values()].map(({ balance }) => balance))
-      : (total ?? findMostFrequentTotal(reads))
-    const expected = (read: BalanceRead): number =>
-      isOpened ? sumOpeningBalances(accounts, read) : all!
-    const wrong = {
-      'unexpected-key': reads.flatMap((read) => findUnexpectedAccounts(accounts, read)),
-      'missing-account': reads.flatMap((read) => findMissingAccounts(accounts, read)),
-      'nil-balance': reads.flatMap((read) => findNilBalances(accounts, read)),
-      'wrong-total': summed.flatMap((read) => findWrongTotal(read, expected(read))),
-      'negative-value': negative === 'allowed' ? [] : summed.flatMap(findNegativeBalances),
-    }
-    const anomalies = Object.entries(wrong).map(([type, some]) =>
-      formatWorstRead(history, type, some, reads.length),
-    )
-    const counts = Object.entries(wrong).map(([type, some]) => [type, some.length] as const)
-    const stats = {
-      reads: reads.length,
-      ...(all === undefined ? {} : { total: all }),
-      ...Object.fromEntries(counts.filter(([, found]) => found > 0)),
-    }
-    return makeVerdict(anomalies, [], stats, reads.length === 0 ? 'no read completed' : undefined)
-  })
+  withRules(
+    [
+      bankRules['unexpected-key'],
+      bankRules['missing-account'],
+      !allowed.wrongTotals && bankRules['wrong-total'],
+      !allowed.wrongTotals && negative !== 'allowed' && bankRules['negative-value'],
+    ],
+    definePerKeyChecker('bank', (history, meter) => {
+      const accounts = readAccounts(history, meter)
+      const { opened } = accounts
+      const reads = allowed.staleReads
+        ? dropReadsBeforeOpen(accounts, allowed, isCutOff(history))
+        : accounts.reads
+      const summed = allowed.wrongTotals ? [] : reads
+      const isOpened = opened.size > 0
+      const all = isOpened
+        ? sumBalances([...opened.values()].map(({ balance }) => balance))
+        : (total ?? findMostFrequentTotal(reads))
+      const expected = (read: BalanceRead): number =>
+        isOpened ? sumOpeningBalances(accounts, read) : all!
+      const wrong = {
+        'unexpected-key': reads.flatMap((read) => findUnexpectedAccounts(accounts, read)),
+        'missing-account': reads.flatMap((read) => findMissingAccounts(accounts, read)),
+        'nil-balance': reads.flatMap((read) => findNilBalances(accounts, read)),
+        'wrong-total': summed.flatMap((read) => findWrongTotal(read, expected(read))),
+        'negative-value': negative === 'allowed' ? [] : summed.flatMap(findNegativeBalances),
+      }
+      const anomalies = Object.entries(wrong).map(([type, some]) =>
+        formatWorstRead(history, type, some, reads.length),
+      )
+      const counts = Object.entries(wrong).map(([type, some]) => [type, some.length] as const)
+      const stats = {
+        reads: reads.length,
+        ...(all === undefined ? {} : { total: all }),
+        ...Object.fromEntries(counts.filter(([, found]) => found > 0)),
+      }
+      return makeVerdict(anomalies, [], stats, reads.length === 0 ? 'no read completed' : undefined)
+    }),
+  )
 
 export const bankChecker: Checker = createBankChecker({})
 

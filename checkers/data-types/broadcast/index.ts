@@ -21,8 +21,11 @@
  *
  * O(messages · (nodes + reads)), and for `total` O(messages · nodes²).
  */
+
 import type { Anomaly, Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
 import type { Key } from '../../core/history/history.ts'
+import { type Rule, withRules } from '../../core/rule.ts'
+import { broadcastRules } from '../../rules/messages.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import { defineChecker, makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
@@ -47,51 +50,63 @@ export interface BroadcastOptions {
   readonly graceMs?: number | undefined
 }
 
+const listRules = ({ promise = 'reliable' }: BroadcastOptions): readonly (Rule | false)[] => [
+  broadcastRules.duplicated,
+  broadcastRules.phantom,
+  ...(promise === 'best-effort' ? [] : [broadcastRules.lost, broadcastRules.disagreement]),
+  (promise === 'fifo' || promise === 'causal') && broadcastRules['fifo-order'],
+  promise === 'causal' && broadcastRules['causal-order'],
+  promise === 'total' && broadcastRules['total-order'],
+]
+
 export const createBroadcastChecker = (options: BroadcastOptions): Checker =>
-  defineChecker('broadcast', (history, meter) => {
-    const { promise = 'reliable', channel: only, graceMs = 0 } = options
-    const rest = findQuiescence(history)
-    const unhealedFault = promise === 'best-effort' ? undefined : explainUnhealedFault(history)
-    const counts: Record<string, number> = {}
-    const stableMs: number[] = []
-    const results = readChannels(history, meter)
-      .filter(({ key }) => only === undefined || key === only)
-      .map((channel): ChannelResult => {
-        const tally = (name: string, number: number): void => {
-          counts[name] = (counts[name] ?? 0) + number
-        }
-        const stale = measureStaleness(channel, meter)
-        tally('broadcasts', channel.sent)
-        tally('acknowledged', channel.acknowledged)
-        tally('reads', channel.reads.length)
-        tally('staleReads', stale.reads)
-        tally('stale', stale.messages)
-        stableMs.push(...stale.stableMs)
-        const checksAgreement = promise !== 'best-effort' && unhealedFault === undefined
-        const agreed = checksAgreement
-          ? checkAgreement(channel, { rest, graceMs }, meter)
-          : undefined
-        const formatter = new AnomalyFormatter(channel)
-        return {
-          anomalies: [
-            ...findReadAnomalies(channel, promise, meter, tally),
-            formatter.formatLost(agreed?.lost ?? []),
-            formatter.formatDisagreement(agreed?.differing ?? []),
-          ],
-          reasons: agreed?.reasons ?? [],
-        }
-      })
-    const stats: Stats = {
-      ...counts,
-      ...(history.timed ? summarizeQuantiles('stableMs', stableMs) : {}),
-    }
-    return makeVerdict(
-      keepFirstOfEachType(results.flatMap(({ anomalies }) => anomalies)),
-      [unhealedFault, ...results.flatMap(({ reasons }) => reasons)],
-      stats,
-      (counts.reads ?? 0) === 0 ? 'nothing was ever read' : undefined,
-    )
-  })
+  withRules(
+    listRules(options),
+    defineChecker('broadcast', (history, meter) => {
+      const { promise = 'reliable', channel: only, graceMs = 0 } = options
+      const rest = findQuiescence(history)
+      const unhealedFault = promise === 'best-effort' ? undefined : explainUnhealedFault(history)
+      const counts: Record<string, number> = {}
+      const stableMs: number[] = []
+      const results = readChannels(history, meter)
+        .filter(({ key }) => only === undefined || key === only)
+        .map((channel): ChannelResult => {
+          const tally = (name: string, number: number): void => {
+            counts[name] = (counts[name] ?? 0) + number
+          }
+          const stale = measureStaleness(channel, meter)
+          tally('broadcasts', channel.sent)
+          tally('acknowledged', channel.acknowledged)
+          tally('reads', channel.reads.length)
+          tally('staleReads', stale.reads)
+          tally('stale', stale.messages)
+          stableMs.push(...stale.stableMs)
+          const checksAgreement = promise !== 'best-effort' && unhealedFault === undefined
+          const agreed = checksAgreement
+            ? checkAgreement(channel, { rest, graceMs }, meter)
+            : undefined
+          const formatter = new AnomalyFormatter(channel)
+          return {
+            anomalies: [
+              ...findReadAnomalies(channel, promise, meter, tally),
+              formatter.formatLost(agreed?.lost ?? []),
+              formatter.formatDisagreement(agreed?.differing ?? []),
+            ],
+            reasons: agreed?.reasons ?? [],
+          }
+        })
+      const stats: Stats = {
+        ...counts,
+        ...(history.timed ? summarizeQuantiles('stableMs', stableMs) : {}),
+      }
+      return makeVerdict(
+        keepFirstOfEachType(results.flatMap(({ anomalies }) => anomalies)),
+        [unhealedFault, ...results.flatMap(({ reasons }) => reasons)],
+        stats,
+        (counts.reads ?? 0) === 0 ? 'nothing was ever read' : undefined,
+      )
+    }),
+  )
 
 export const broadcastChecker: Checker = createBroadcastChecker({})
 

@@ -9,9 +9,12 @@
  * `reads: 'final'` allows replica lag: only the final reads of each node must include the acknowledged adds, and earlier
  * reads may include any of the attempted adds. Sums must stay within 2^53. O(n).
  */
+
 import type { Checker, CheckerPlugin, InitialValues } from '../../core/checker.ts'
 import { type History, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { NotInModel } from '../../core/model.ts'
+import { withRules } from '../../core/rule.ts'
+import { counterRules } from '../../rules/collections.ts'
 import { defineOptions, findInitialValue } from '../../shared/checker-options.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { explainUnhealedFault, findNodeName, findQuiescence } from '../../shared/quiescence.ts'
@@ -27,31 +30,39 @@ export interface CounterOptions {
 }
 
 export const createCounterChecker = (options: CounterOptions): Checker =>
-  definePerKeyChecker('counter', (history, meter) => {
-    const { reads: judged = 'all', ...initialValues } = options
-    const initial = (findInitialValue(initialValues, history) ?? 0) as number
-    const final = judged === 'final' ? findFinalReadStarts(history) : undefined
-    const bounds = new CounterBounds(history, initial, (start) => final?.has(start) ?? true, meter)
-    const { low, high, reads } = bounds
-    const stats = {
-      adds: bounds.adds,
-      acknowledged: bounds.acknowledged,
-      reads,
-      tooLow: low.length,
-      tooHigh: high.length,
-    }
-    return makeVerdict(
-      [
-        formatOutOfBounds(history, 'too-low', low, initial),
-        formatOutOfBounds(history, 'too-high', high, initial),
-      ],
-      [final === undefined ? undefined : explainUnhealedFault(history)],
-      stats,
-      reads > 0
-        ? undefined
-        : `the counter was never read${final === undefined ? '' : ' once all adds were over'}`,
-    )
-  })
+  withRules(
+    Object.values(counterRules),
+    definePerKeyChecker('counter', (history, meter) => {
+      const { reads: judged = 'all', ...initialValues } = options
+      const initial = (findInitialValue(initialValues, history) ?? 0) as number
+      const final = judged === 'final' ? findFinalReadStarts(history) : undefined
+      const bounds = new CounterBounds(
+        history,
+        initial,
+        (start) => final?.has(start) ?? true,
+        meter,
+      )
+      const { low, high, reads } = bounds
+      const stats = {
+        adds: bounds.adds,
+        acknowledged: bounds.acknowledged,
+        reads,
+        tooLow: low.length,
+        tooHigh: high.length,
+      }
+      return makeVerdict(
+        [
+          formatOutOfBounds(history, 'too-low', low, initial),
+          formatOutOfBounds(history, 'too-high', high, initial),
+        ],
+        [final === undefined ? undefined : explainUnhealedFault(history)],
+        stats,
+        reads > 0
+          ? undefined
+          : `the counter was never read${final === undefined ? '' : ' once all adds were over'}`,
+      )
+    }),
+  )
 
 export const counterChecker: Checker = createCounterChecker({})
 

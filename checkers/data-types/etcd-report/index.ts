@@ -9,9 +9,14 @@
  *
  * Like any search for a linearization, it takes exponential time in the worst case.
  */
+
 import type { Anomaly, CheckerPlugin, Limits, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import type { Part } from '../../core/model.ts'
+import { onlyIfBroken, type Rule, withRules } from '../../core/rule.ts'
+import { watchRules } from '../../rules/messages.ts'
+import { objectRules } from '../../rules/registers.ts'
+import { successes } from '../../rules/situations.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
 import { checkLimits, runWithinLimits, unlessOutOfLimits } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
@@ -198,7 +203,15 @@ const describeDeadEnd = (
   }
 }
 
+/** One search explains requests and watches together, so the rules of watches only name what it finds. */
+const rules: readonly Rule[] = [
+  ...Object.values(watchRules).map(onlyIfBroken),
+  { ...objectRules.linearizable, situation: successes },
+]
+
 export default {
   summary: "a report of etcd's robustness tests: linearizable requests, past revisions and watches",
-  check: (history, limits) => runWithinLimits('etcd-report', () => check(history, limits)),
+  check: withRules(rules, (history, limits) =>
+    runWithinLimits('etcd-report', () => check(history, limits)),
+  ),
 } satisfies CheckerPlugin

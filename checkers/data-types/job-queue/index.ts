@@ -13,18 +13,21 @@
  *
  * O(jobs² + runs²) for each group.
  */
+
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
+import { withRules } from '../../core/rule.ts'
+import { jobQueueRules } from '../../rules/work.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
-import { findClockShiftMs } from '../../shared/clock-shift.ts'
-import { readEpisodes } from '../../shared/fault-events.ts'
+import { findClockShiftMs, hasClockFault } from '../../shared/clock-shift.ts'
 import { graceOption } from '../../shared/lifetime.ts'
 import { defineRuleChecker, type RuleContext } from '../../shared/rules.ts'
 import type { JobQueueCall, JobReport } from './calls.ts'
 import { describeEffects } from './effects.ts'
 import { listOwedJobs, readJobs } from './jobs.ts'
-import { checkSafety, type Group, isContended, isProtected } from './safety.ts'
+import { checkSafety, type Group, isContended } from './safety.ts'
 import { isReport, shapes } from './shapes.ts'
+import { countSituations } from './situations.ts'
 
 /** The default grace period. It is long, because a claim must expire before another worker can take the job. */
 export const JOB_GRACE_MS = 20_000
@@ -46,7 +49,6 @@ interface Surroundings {
   readonly lastSuccessMs: number
   readonly trustsClocks: boolean
   readonly clockShiftMs: number
-  readonly stats: { jobs: number; runs: number; protectedRuns: number; knownCompletions: number }
   /** For each mode: whether a group could have broken its rule. */
   readonly contendedByMode: Map<string, boolean>
 }
@@ -56,7 +58,7 @@ const judgeGroup = (
   context: RuleContext<JobQueueCall>,
   around: Surroundings,
 ): string | undefined => {
-  const { graceMs, lastSuccessMs, trustsClocks, clockShiftMs, stats, contendedByMode } = around
+  const { graceMs, lastSuccessMs, trustsClocks, clockShiftMs, contendedByMode } = around
   const updates = context.updates.filter(({ outcome }) => outcome === 'ok')
   const read = context.reads.at(-1)
   // An add that timed out may have created a job.
@@ -73,13 +75,8 @@ const judgeGroup = (
   const group: Group = { report, jobs, trustsClocks, flag }
   checkSafety(group)
   contendedByMode.set(report.mode, contendedByMode.get(report.mode) || isContended(group))
-  const runs = jobs.flatMap((job) => job.runs)
-  stats.jobs += jobs.filter(({ accepted }) => accepted).length
-  stats.runs += runs.length
-  stats.protectedRuns += runs.filter(({ job, start }) => isProtected(group, job, start)).length
-  stats.knownCompletions += jobs.filter(({ outcomes }) =>
-    outcomes.some(({ value }) => value.attempt !== undefined),
-  ).length
+  for (const [stat, times] of Object.entries(countSituations(group))) context.count(stat, times)
+
   const isAfter = (ms: number) => updates.every((update) => context.isOverdue(update, read, ms))
   // A correct library holds a job back for its delay, for the lease of a dead worker, and until a shifted clock says that it is due.
   const heldMs = Math.max(0, ...jobs.map((job) => job.maxDelayMs)) + report.leaseMs + clockShiftMs
@@ -114,15 +111,13 @@ const judgeGroup = (
     : `${unended}; lower the rate, or raise grace-ms`
 }
 
-export const createJobQueueChecker =
-  (graceMs: number): Checker =>
-  (history, limits) => {
-    const trustsClocks = !readEpisodes(history).some(({ fault }) => fault.startsWith('clock'))
-    const stats = { jobs: 0, runs: 0, protectedRuns: 0, knownCompletions: 0 }
+export const createJobQueueChecker = (graceMs: number): Checker =>
+  withRules(Object.values(jobQueueRules), (history, limits) => {
+    const trustsClocks = !hasClockFault(history)
     const contendedByMode = new Map<string, boolean>()
     const lastSuccessMs = findLastSuccessMs(history)
     const clockShiftMs = findClockShiftMs(history)
-    const around = { graceMs, lastSuccessMs, trustsClocks, clockShiftMs, stats, contendedByMode }
+    const around = { graceMs, lastSuccessMs, trustsClocks, clockShiftMs, contendedByMode }
     const check = defineRuleChecker<JobQueueCall>('job-queue', shapes, (group) =>
       judgeGroup(group, around),
     )
@@ -134,20 +129,15 @@ export const createJobQueueChecker =
       ...(trustsClocks
         ? []
         : ['overlaps, order and delays were not judged, because clock faults can expire claims']),
-      ...(stats.runs > 0 && stats.knownCompletions === 0
-        ? [
-            'runs after a completion were not judged, because the library never said which attempt completed a job',
-          ]
-        : []),
     ]
-    const common = { stats: { ...verdict.stats, ...stats }, ...(notes.length > 0 && { notes }) }
-    if (verdict.valid !== true) return { ...verdict, ...common }
+    const common = { ...verdict, ...(notes.length > 0 && { notes }) }
+    if (verdict.valid !== true) return common
     const vacuous = (reason: string) =>
-      ({ valid: 'unknown', code: 'vacuous', reason, ...common }) as const
-    if ((trustsClocks ? stats.protectedRuns : stats.runs) === 0)
+      ({ ...common, valid: 'unknown', code: 'vacuous', reason }) as const
+    if (!verdict.stats?.[trustsClocks ? 'protectedRuns' : 'runs'])
       return vacuous('no job started within a lease after it was due')
-    return idleModes.length === contendedByMode.size ? vacuous(idle) : { ...verdict, ...common }
-  }
+    return idleModes.length === contendedByMode.size ? vacuous(idle) : common
+  })
 
 export default {
   summary:

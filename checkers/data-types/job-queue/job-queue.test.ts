@@ -221,12 +221,9 @@ describe('what was not judged', () => {
     expect(judge({ ...good, rules: rules as JobRules })).toBe('unknown')
   })
 
-  test('a note says if the library never names the attempt that completed a job', () => {
-    expect(check(toEvents(good, 1))).toMatchObject({
-      valid: true,
-      notes: [expect.stringContaining('runs after a completion')],
-    })
-    expect(check(toEvents(change('state', { attempt: 1 }), 1)).notes).toBeUndefined()
+  test('completions count as known only if the library names the attempt', () => {
+    expect(check(toEvents(good, 1))).toMatchObject({ valid: true, stats: { knownCompletions: 0 } })
+    expect(check(toEvents(change('state', { attempt: 1 }), 1)).stats?.knownCompletions).toBe(1)
   })
 
   test('a history is unknown if no job started within a lease of its add', () => {

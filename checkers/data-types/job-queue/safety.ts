@@ -17,7 +17,7 @@ export interface Group {
 }
 
 /** Libraries measure a delay on a wall clock, and round it. The journal has a monotonic clock. */
-const CLOCK_ERROR_MS = 10
+export const CLOCK_ERROR_MS = 10
 
 const describeStart = ({ job, start }: Run): string =>
   `attempt ${start.value.attempt} of job ${job.id} started on ${start.by} (effect ${start.seq})`

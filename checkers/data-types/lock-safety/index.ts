@@ -9,14 +9,19 @@
  * - `two-holders`: two processes held the lock at the same moment.
  * - `fencing-order`: tokens do not increase from holder to holder (Kleppmann, "How to do distributed locking", 2016; the
  *   rules are in `violations.ts`).
+ * - `never-free`: at the end, the system refuses a lock whose lease has long been over (`takeovers.ts`).
  *
  * Jepsen checks locks for linearizability against `mutex`. This checker ignores releases by processes that do not hold the
  * lock, and repeated acquires by the holder (see the model `reentrant-lock`). O(n log n).
  */
+
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
+import { withRules } from '../../core/rule.ts'
+import { lockRules } from '../../rules/invariants.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { readHoldings } from './holdings.ts'
+import { LockTakeovers } from './takeovers.ts'
 import { checkFencingTokens, findTwoHolders } from './violations.ts'
 
 export interface LockSafetyOptions {
@@ -30,32 +35,40 @@ export interface LockSafetyOptions {
 }
 
 export const createLockSafetyChecker = ({ leaseMs, holders = 'one' }: LockSafetyOptions): Checker =>
-  defineChecker('lock-safety', (history, meter) => {
-    const held = readHoldings(history, meter, leaseMs)
-    const overlaps = findTwoHolders(history, held, meter)
-    const fencing = checkFencingTokens(history, held, meter)
-    const withStringToken = held.find(({ token }) => typeof token === 'string')
-    const stats = {
-      acquired: held.length,
-      twoHolders: overlaps.count,
-      tokens: held.filter(({ token }) => token !== undefined).length,
-      fencingOrder: fencing.count,
-    }
-    const isFenced = holders === 'fenced' && stats.tokens > 0
-    const untokened = stats.acquired - stats.tokens
-    return makeVerdict(
-      [isFenced ? undefined : overlaps.anomaly, fencing.anomaly],
-      [
-        isFenced && overlaps.count > 0 && untokened > 0
-          ? `the lock had two holders, and ${untokened} of ${stats.acquired} acquires returned no fencing token`
-          : undefined,
-        withStringToken &&
-          `whether fencing tokens such as ${withStringToken.token} grow cannot be told: expected whole numbers`,
-      ],
-      stats,
-      held.length === 0 ? 'the lock was never acquired' : undefined,
-    )
-  })
+  withRules(
+    Object.values(lockRules),
+    defineChecker('lock-safety', (history, meter) => {
+      const held = readHoldings(history, meter, leaseMs)
+      const overlaps = findTwoHolders(history, held, meter)
+      const fencing = checkFencingTokens(history, held, meter)
+      const takeovers = new LockTakeovers(history, held, meter)
+      const stuck = takeovers.judge()
+      const withStringToken = held.find(({ token }) => typeof token === 'string')
+      const stats = {
+        acquired: held.length,
+        twoHolders: overlaps.count,
+        tokens: held.filter(({ token }) => token !== undefined).length,
+        fencingOrder: fencing.count,
+        contended: takeovers.contended,
+        ...(takeovers.hasLeases && { takenOver: takeovers.takenOver }),
+      }
+      const isFenced = holders === 'fenced' && stats.tokens > 0
+      const untokened = stats.acquired - stats.tokens
+      return makeVerdict(
+        [isFenced ? undefined : overlaps.anomaly, fencing.anomaly, stuck.anomaly],
+        [
+          stuck.reason,
+          isFenced && overlaps.count > 0 && untokened > 0
+            ? `the lock had two holders, and ${untokened} of ${stats.acquired} acquires returned no fencing token`
+            : undefined,
+          withStringToken &&
+            `whether fencing tokens such as ${withStringToken.token} grow cannot be told: expected whole numbers`,
+        ],
+        stats,
+        held.length === 0 ? 'the lock was never acquired' : undefined,
+      )
+    }),
+  )
 
 export const lockSafetyChecker: Checker = createLockSafetyChecker({})
 

@@ -76,7 +76,7 @@ const formatEnd = (history: History, { until, renewed }: LockHolding): string =>
   return `${verb} until ${history.moment(until)}`
 }
 
-export const formatLockName = ({ keys }: History, { key }: LockHolding): string =>
+export const formatLockName = ({ keys }: History, { key }: Pick<LockHolding, 'key'>): string =>
   key === NONE ? 'the lock' : `lock ${keys[key]}`
 
 /**

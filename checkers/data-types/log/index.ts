@@ -19,7 +19,10 @@
  * An indeterminate send may be in the log or not, unless a client polled another message of its transaction. Offsets may
  * have gaps. O(n log n), plus a scan of the sessions for each message and of the commits for each poll of a group member.
  */
+
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
+import { withRules } from '../../core/rule.ts'
+import { logRules } from '../../rules/messages.ts'
 import { defineOptions, type PartialOptions } from '../../shared/checker-options.ts'
 import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { findLostCommits } from './commits.ts'
@@ -56,56 +59,59 @@ export const createLogChecker = ({
   transactions = 'interleaved',
   unseen = 'unknown',
 }: PartialOptions<typeof options>): Checker =>
-  defineChecker('log', (history, meter) => {
-    const step = (): void => meter.step()
-    const operations = readOperations(history, meter)
-    const partitions = collectPartitions(operations, step)
-    const messages = [...partitions.values()].flatMap((one) => [...one.messages.values()])
-    meter.hold(messages.length * 300)
-    const { sessions, violations } = trackConsumers(operations, partitions)
-    const { reordered, interleaved } = checkSendOrder(operations, partitions)
-    const missing = [...partitions.values()].flatMap((partition) =>
-      findMissingMessages(partition, sessions.get(partition.name) ?? [], step),
-    )
-    const polled = messages.filter(({ poller }) => poller !== undefined).length
-    const provenMissing = new Set(missing.map(({ message }) => message))
-    const neverPolled = messages.filter(
-      (one) => isAcknowledged(one) && !one.isDelivered && !provenMissing.has(one),
-    )
-    const vanished = [...partitions.values()].flatMap((partition) => {
-      const ended = (sessions.get(partition.name) ?? []).filter((one) => one.ended !== undefined)
-      return [...partition.messages.values()].flatMap((one) =>
-        findVanishedMessage(one, ended, step),
+  withRules(
+    Object.values(logRules),
+    defineChecker('log', (history, meter) => {
+      const step = (): void => meter.step()
+      const operations = readOperations(history, meter)
+      const partitions = collectPartitions(operations, step)
+      const messages = [...partitions.values()].flatMap((one) => [...one.messages.values()])
+      meter.hold(messages.length * 300)
+      const { sessions, violations } = trackConsumers(operations, partitions)
+      const { reordered, interleaved } = checkSendOrder(operations, partitions)
+      const missing = [...partitions.values()].flatMap((partition) =>
+        findMissingMessages(partition, sessions.get(partition.name) ?? [], step),
       )
-    })
-    return makeVerdict(
-      toAnomalies(history, [
-        ...missing,
-        ...(unseen === 'violation' ? reportUnseen(neverPolled) : []),
-        ...vanished,
-        ...findLostCommits(operations, partitions, step),
-        ...[...partitions.values()].flatMap(findContradictions),
-        ...findPrecommittedReads(operations, partitions),
-        ...violations,
-        ...reordered,
-        ...findCycles(operations, partitions, transactions === 'isolated'),
-        ...(transactions === 'isolated' ? interleaved : []),
-      ]),
-      [
-        neverPolled.length === 0
-          ? undefined
-          : `nobody got ${neverPolled.length} acknowledged messages, but no client is known to have passed them`,
-      ],
-      {
-        sent: messages.filter(({ sender }) => sender !== undefined).length,
-        acknowledged: messages.filter(isAcknowledged).length,
-        polled,
-        missing: missing.length,
-        'int-send-skip': interleaved.length,
-      },
-      polled === 0 && missing.length === 0 ? 'nobody got a message' : undefined,
-    )
-  })
+      const polled = messages.filter(({ poller }) => poller !== undefined).length
+      const provenMissing = new Set(missing.map(({ message }) => message))
+      const neverPolled = messages.filter(
+        (one) => isAcknowledged(one) && !one.isDelivered && !provenMissing.has(one),
+      )
+      const vanished = [...partitions.values()].flatMap((partition) => {
+        const ended = (sessions.get(partition.name) ?? []).filter((one) => one.ended !== undefined)
+        return [...partition.messages.values()].flatMap((one) =>
+          findVanishedMessage(one, ended, step),
+        )
+      })
+      return makeVerdict(
+        toAnomalies(history, [
+          ...missing,
+          ...(unseen === 'violation' ? reportUnseen(neverPolled) : []),
+          ...vanished,
+          ...findLostCommits(operations, partitions, step),
+          ...[...partitions.values()].flatMap(findContradictions),
+          ...findPrecommittedReads(operations, partitions),
+          ...violations,
+          ...reordered,
+          ...findCycles(operations, partitions, transactions === 'isolated'),
+          ...(transactions === 'isolated' ? interleaved : []),
+        ]),
+        [
+          neverPolled.length === 0
+            ? undefined
+            : `nobody got ${neverPolled.length} acknowledged messages, but no client is known to have passed them`,
+        ],
+        {
+          sent: messages.filter(({ sender }) => sender !== undefined).length,
+          acknowledged: messages.filter(isAcknowledged).length,
+          polled,
+          missing: missing.length,
+          'int-send-skip': interleaved.length,
+        },
+        polled === 0 && missing.length === 0 ? 'nobody got a message' : undefined,
+      )
+    }),
+  )
 
 export const logChecker: Checker = createLogChecker({})
 

@@ -9,7 +9,7 @@
  *
  * The other outcomes are:
  * - `unexpected`: an element was read before any add of it that did not fail had begun.
- * - `duplicated`: a read contains an element twice.
+ * - `duplicated`: a read contains an element twice, unless that is allowed.
  * - with `order`, the anomalies of `order.ts`.
  * - `recovered`, which is not an anomaly: an indeterminate add took effect.
  * - `neverRead`: no read had to contain an acknowledged element. The verdict is then `unknown`.
@@ -20,9 +20,13 @@
  * Jepsen's set-full differs in two ways. It orders overlapping reads by their invocations. It also reports an element as
  * lost that was read but never acknowledged, which here requires `linearizable: true`.
  */
+
 import type { Checker, CheckerPlugin, InitialValues, Stats } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
+import { type Rule, withRules } from '../../core/rule.ts'
 import { readInitialElements } from '../../models/shared/collection-model.ts'
+import { setRules } from '../../rules/collections.ts'
+import { sessionRules } from '../../rules/registers.ts'
 import { defineOptions, findInitialValue } from '../../shared/checker-options.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { readObservations } from '../../shared/fault-events.ts'
@@ -38,55 +42,74 @@ export interface SetOptions {
   readonly linearizable?: boolean
   /** Whether every read must contain all elements that were acknowledged before it began; false by default. */
   readonly readAfterWrite?: boolean
+  /** Whether a read may list an element twice, as after an at-least-once delivery. Default: `refused`. */
+  readonly duplicates?: 'refused' | 'allowed'
   /** The order rules to check, such as `monotonic-reads` (see `order.ts`). Default: none. */
   readonly order?: readonly OrderRule[]
   /** The initial elements, for all keys or per key. */
   readonly beginning?: InitialValues
 }
 
+const listRules = (
+  forbidsStale: boolean,
+  duplicates: SetOptions['duplicates'],
+  order: readonly OrderRule[],
+): readonly (Rule | false)[] => [
+  setRules.lost,
+  setRules.divergence,
+  forbidsStale && setRules['stale-read'],
+  setRules.phantom,
+  duplicates === 'refused' && setRules.duplicated,
+  ...order.map((name) => ({ ...sessionRules, ...setRules })[name]),
+]
+
 export const createSetChecker = ({
   linearizable = false,
   readAfterWrite = false,
+  duplicates = 'refused',
   order = [],
   beginning = {},
 }: SetOptions): Checker =>
-  definePerKeyChecker('set', (history, meter) => {
-    const initial = readInitialElements(findInitialValue(beginning, history))
-    const fates = traceElements(history, linearizable, meter, initial)
-    const isUnrecovered = readObservations(history).some(({ kind }) => kind === 'unrecovered')
-    const forbidsStale = linearizable || readAfterWrite
-    const isFinal = forbidsStale || !(isUnrecovered || isCutOff(history))
-    const finalGaps = findFinalGaps(history, fates, meter)
-    const groups = classifyElements(fates, finalGaps, isFinal)
-    const stats = makeStats(history, fates, groups)
-    const formatter = new AnomalyFormatter(history, fates, groups)
-    const { unjudged, acked } = groups
-    const began = isFinal ? 'began' : 'that could be final began'
-    const reason =
-      unjudged.length > 0
-        ? `no read ${began} after ${unjudged.length} of ${acked} acknowledged adds (${formatElements(fates, unjudged)})`
-        : `not read in the end: ${finalGaps.unread.join(', ')}`
-    const isUnseen = stats.attempted !== 0 && fates.known.every((at) => at === NEVER)
-    const vacuous = isUnseen ? 'no element was acknowledged or seen' : undefined
-    const anomalies = [
-      formatter.formatLost(),
-      formatter.formatDivergence(finalGaps.gaps),
-      forbidsStale ? formatter.formatStaleRead() : undefined,
-      formatter.formatUnexpected(),
-      formatter.formatDuplicated(),
-    ].filter((anomaly) => anomaly !== undefined)
-    return makeVerdict(
-      // A lost element also violates the order rules, so check those only if there is no other anomaly.
-      anomalies.length > 0 ? anomalies : [findOrderViolation(history, fates, order, meter)],
-      [
-        unjudged.length + finalGaps.unread.length > 0
-          ? { code: 'no-final-reads', reason }
-          : undefined,
-      ],
-      stats,
-      fates.reads.length === 0 ? 'the set was never read' : vacuous,
-    )
-  })
+  withRules(
+    listRules(linearizable || readAfterWrite, duplicates, order),
+    definePerKeyChecker('set', (history, meter) => {
+      const initial = readInitialElements(findInitialValue(beginning, history))
+      const fates = traceElements(history, linearizable, meter, initial)
+      const isUnrecovered = readObservations(history).some(({ kind }) => kind === 'unrecovered')
+      const forbidsStale = linearizable || readAfterWrite
+      const isFinal = forbidsStale || !(isUnrecovered || isCutOff(history))
+      const finalGaps = findFinalGaps(history, fates, meter)
+      const groups = classifyElements(fates, finalGaps, isFinal)
+      const stats = makeStats(history, fates, groups)
+      const formatter = new AnomalyFormatter(history, fates, groups)
+      const { unjudged, acked } = groups
+      const began = isFinal ? 'began' : 'that could be final began'
+      const reason =
+        unjudged.length > 0
+          ? `no read ${began} after ${unjudged.length} of ${acked} acknowledged adds (${formatElements(fates, unjudged)})`
+          : `not read in the end: ${finalGaps.unread.join(', ')}`
+      const isUnseen = stats.attempted !== 0 && fates.known.every((at) => at === NEVER)
+      const vacuous = isUnseen ? 'no element was acknowledged or seen' : undefined
+      const anomalies = [
+        formatter.formatLost(),
+        formatter.formatDivergence(finalGaps.gaps),
+        forbidsStale ? formatter.formatStaleRead() : undefined,
+        formatter.formatUnexpected(),
+        duplicates === 'refused' ? formatter.formatDuplicated() : undefined,
+      ].filter((anomaly) => anomaly !== undefined)
+      return makeVerdict(
+        // A lost element also violates the order rules, so check those only if there is no other anomaly.
+        anomalies.length > 0 ? anomalies : [findOrderViolation(history, fates, order, meter)],
+        [
+          unjudged.length + finalGaps.unread.length > 0
+            ? { code: 'no-final-reads', reason }
+            : undefined,
+        ],
+        stats,
+        fates.reads.length === 0 ? 'the set was never read' : vacuous,
+      )
+    }),
+  )
 
 /** The eventually consistent set checker: stale reads are allowed. */
 export const setChecker: Checker = createSetChecker({})

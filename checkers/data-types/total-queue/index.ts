@@ -13,9 +13,12 @@
  * Jepsen's `total-queue` counts failed enqueues as attempts, and every missing element as lost. To count losses as Jepsen does, use
  * `drained: 'assumed'` with `indeterminate: 'takes-nothing'`. O(n).
  */
+
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import { NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
+import { withRules } from '../../core/rule.ts'
+import { queueRules } from '../../rules/collections.ts'
 import { defineOptions, type PartialOptions } from '../../shared/checker-options.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { abbreviateList } from '../../shared/format.ts'
@@ -49,47 +52,50 @@ export const createTotalQueueChecker = ({
   drained = 'shown',
   indeterminate = 'may-take',
 }: PartialOptions<typeof options>): Checker =>
-  definePerKeyChecker('total-queue', (history, meter) => {
-    const flow = new QueueFlow(history, meter)
-    const empty = drained === 'assumed' ? history.length : flow.emptyFrom()
-    const missing = flow.missing(empty)
-    const maybeRemoved = indeterminate === 'takes-nothing' ? 0 : flow.maybeRemoved
-    const surplus = missing.proven.length - maybeRemoved
-    const proven = surplus > 0
-    const stats = {
-      attempted: flow.attempted,
-      acknowledged: flow.acknowledged,
-      dequeued: flow.dequeues.size,
-      lost: proven ? surplus : 0,
-      unexpected: flow.unexpected().length,
-      duplicated: flow.duplicated().length,
-      recovered: flow.recovered(),
-    }
-    const names = (elements: readonly number[]): string =>
-      abbreviateList(elements.map((element) => show(flow.element(element))))
-    const waiting =
-      missing.waiting.length === 0
-        ? undefined
-        : `the queue was not shown to be empty after ${missing.waiting.length} of ${flow.acknowledged} acknowledged ` +
-          `enqueues that never came out (${names(missing.waiting)})`
-    return makeVerdict(
-      [
-        proven ? formatLost(flow, missing.proven, maybeRemoved, drained) : undefined,
-        formatUnexpected(flow),
-        delivery === 'exactly-once' ? formatDuplicated(flow) : undefined,
-      ],
-      [
-        waiting,
-        !proven && missing.proven.length > 0
-          ? `dequeues of unknown outcome may have taken what never came out (${names(missing.proven)})`
-          : undefined,
-      ],
-      stats,
-      flow.dequeues.size > 0 || flow.emptyStart !== NONE
-        ? undefined
-        : (waiting ?? 'nothing came out of the queue'),
-    )
-  })
+  withRules(
+    [queueRules.lost, queueRules.phantom, delivery === 'exactly-once' && queueRules.duplicated],
+    definePerKeyChecker('total-queue', (history, meter) => {
+      const flow = new QueueFlow(history, meter)
+      const empty = drained === 'assumed' ? history.length : flow.emptyFrom()
+      const missing = flow.missing(empty)
+      const maybeRemoved = indeterminate === 'takes-nothing' ? 0 : flow.maybeRemoved
+      const surplus = missing.proven.length - maybeRemoved
+      const proven = surplus > 0
+      const stats = {
+        attempted: flow.attempted,
+        acknowledged: flow.acknowledged,
+        dequeued: flow.dequeues.size,
+        lost: proven ? surplus : 0,
+        unexpected: flow.unexpected().length,
+        duplicated: flow.duplicated().length,
+        recovered: flow.recovered(),
+      }
+      const names = (elements: readonly number[]): string =>
+        abbreviateList(elements.map((element) => show(flow.element(element))))
+      const waiting =
+        missing.waiting.length === 0
+          ? undefined
+          : `the queue was not shown to be empty after ${missing.waiting.length} of ${flow.acknowledged} acknowledged ` +
+            `enqueues that never came out (${names(missing.waiting)})`
+      return makeVerdict(
+        [
+          proven ? formatLost(flow, missing.proven, maybeRemoved, drained) : undefined,
+          formatUnexpected(flow),
+          delivery === 'exactly-once' ? formatDuplicated(flow) : undefined,
+        ],
+        [
+          waiting,
+          !proven && missing.proven.length > 0
+            ? `dequeues of unknown outcome may have taken what never came out (${names(missing.proven)})`
+            : undefined,
+        ],
+        stats,
+        flow.dequeues.size > 0 || flow.emptyStart !== NONE
+          ? undefined
+          : (waiting ?? 'nothing came out of the queue'),
+      )
+    }),
+  )
 
 export const totalQueueChecker: Checker = createTotalQueueChecker({})
 

@@ -16,7 +16,10 @@
  *
  * Each call of a watch is checked separately, over the revisions that it covers. O(reported changes · log writes).
  */
+
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
+import { type Rule, withRules } from '../../core/rule.ts'
+import { watchRules } from '../../rules/messages.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { explainUnhealedFault, findLastFault } from '../../shared/quiescence.ts'
@@ -40,43 +43,70 @@ export interface WatchOptions {
   readonly graceMs?: number | undefined
 }
 
+const listRules = (promise: WatchPromise): readonly Rule[] => {
+  const {
+    'after-compaction': compaction,
+    missing,
+    undelivered,
+    unreadable,
+    ...ordered
+  } = watchRules
+  return [
+    ...Object.values(ordered),
+    ...(promise === 'ordered' ? [] : [compaction, missing, undelivered]),
+    ...(promise === 'linearizable' ? [unreadable] : []),
+  ]
+}
+
 export const createWatchChecker = ({
   promise = 'complete',
   graceMs = 10_000,
 }: WatchOptions): Checker =>
-  defineChecker('watch', (history, meter) => {
-    const events = readWatchHistory(history, meter)
-    const { watches, writes } = events
-    const misplaced = watches.flatMap((call) => findMisplacedNotices(call, meter))
-    const formatter = new WatchFormatter(history)
-    const anomalies = [
-      ...formatter.formatMisplaced(misplaced),
-      formatter.formatPhantom(findPhantoms(events)),
-      formatter.formatAltered(findAlteredEvents(events)),
-    ]
-    const reasons: (string | undefined)[] = []
-    if (promise !== 'ordered') {
-      const unhealedFault = explainUnhealedFault(history)
-      const undelivered =
-        unhealedFault === undefined
-          ? findUndeliveredWrites(history, events, { quiet: findLastFault(history), graceMs })
-          : []
-      anomalies.push(
-        formatter.formatMissing(findMissingChanges(events, meter)),
-        formatter.formatUndelivered(undelivered),
+  withRules(
+    listRules(promise),
+    defineChecker('watch', (history, meter) => {
+      const events = readWatchHistory(history, meter)
+      const { watches, writes } = events
+      const misplaced = watches.flatMap((call) => findMisplacedNotices(call, meter))
+      const formatter = new WatchFormatter(history)
+      const anomalies = [
+        ...formatter.formatMisplaced(misplaced),
+        formatter.formatPhantom(findPhantoms(events)),
+        formatter.formatAltered(findAlteredEvents(events)),
+      ]
+      const reasons: (string | undefined)[] = []
+      if (promise !== 'ordered') {
+        const unhealedFault = explainUnhealedFault(history)
+        const undelivered =
+          unhealedFault === undefined
+            ? findUndeliveredWrites(history, events, { quiet: findLastFault(history), graceMs })
+            : []
+        anomalies.push(
+          formatter.formatMissing(findMissingChanges(events, meter)),
+          formatter.formatUndelivered(undelivered),
+        )
+        reasons.push(unhealedFault, explainUnreachedWrite(events))
+      }
+      if (promise === 'linearizable') anomalies.push(formatter.formatUnreadable(events))
+      const reported = watches.reduce((sum, { notices }) => sum + notices.length, 0)
+      const progressNotices = watches
+        .flatMap(({ notices }) => notices)
+        .filter(({ changes }) => !changes).length
+      const stats = {
+        writes: writes.length,
+        transactions: writes.filter(({ changes }) => changes.length > 1).length,
+        watches: watches.length,
+        reported,
+        progressNotices,
+      }
+      return makeVerdict(
+        anomalies,
+        reasons,
+        stats,
+        reported === 0 ? 'no watch reported anything' : undefined,
       )
-      reasons.push(unhealedFault, explainUnreachedWrite(events))
-    }
-    if (promise === 'linearizable') anomalies.push(formatter.formatUnreadable(events))
-    const reported = watches.reduce((sum, { notices }) => sum + notices.length, 0)
-    const stats = { writes: writes.length, watches: watches.length, reported }
-    return makeVerdict(
-      anomalies,
-      reasons,
-      stats,
-      reported === 0 ? 'no watch reported anything' : undefined,
-    )
-  })
+    }),
+  )
 
 export const watchChecker: Checker = createWatchChecker({})
 

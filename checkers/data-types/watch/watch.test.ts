@@ -68,7 +68,7 @@ describe('a watch', () => {
   test('is valid when it reports every transaction once and in order, from its start revision', () => {
     expect(judge({ promise: 'linearizable' }, ...writes, open(0, 1, ...log), read(4))).toEqual({
       valid: true,
-      stats: { writes: 3, watches: 1, reported: 3 },
+      stats: { writes: 3, transactions: 1, watches: 1, reported: 3, progressNotices: 0 },
     })
     expect(
       findAnomalyTypes(...writes, open(0, 3, log[1]!, [3]), resume(0, 4, log[2]!, [9])),

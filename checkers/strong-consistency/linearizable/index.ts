@@ -9,10 +9,12 @@
  * The general problem is NP-complete. A key with repeated values and many concurrent operations may exceed the limits; the
  * verdict is then `unknown`.
  */
+
 import type { Anomaly, Checker, CheckerPlugin, Limits, Stats } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
+import { listLinearizabilityRules } from '../../rules/registers.ts'
 import { runWithinLimits, unlessOutOfLimits } from '../../shared/limits.ts'
 import { decideWithoutSearch, type FastDecision } from './decide-without-search.ts'
 import { explainRejectedStep } from './explain-step.ts'
@@ -47,7 +49,7 @@ export const linearizable = <S, O>(model: Model<S, O>): Checker =>
         }
         return reason === undefined ? { valid: true, stats } : { valid: 'unknown', reason, stats }
       }),
-    { model: model as Model },
+    { model: model as Model, rules: listLinearizabilityRules(model as Model) },
   )
 
 const BYTES_PER_EVENT = 32

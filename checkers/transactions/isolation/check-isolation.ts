@@ -7,8 +7,11 @@
  *
  * The requested level is decided first. A level is valid only if it is proven, or implied by a proven level.
  */
+
 import type { Checker, CheckerPlugin, IsolationOptions, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
+import { withRules } from '../../core/rule.ts'
+import { listIsolationRules } from '../../rules/transactions.ts'
 import { defineChecker, makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
 import {
   classifyLevels,
@@ -60,16 +63,19 @@ export const createIsolationChecker = (
   level: string,
   choice: IsolationOptions,
 ): Checker =>
-  defineChecker(type, (fullHistory, meter) => {
-    const check = (history: History, decidesAllLevels: boolean): Verdict => {
-      meter.bytes = 0
-      return new IsolationCheck(history, type, level, choice, meter).run(search, decidesAllLevels)
-    }
-    const { tolerate } = choice
-    return tolerate === undefined
-      ? check(fullHistory, true)
-      : checkWithToleratedAnomalies(fullHistory, level, tolerate, check)
-  })
+  withRules(
+    listIsolationRules(level, type === 'list-append'),
+    defineChecker(type, (fullHistory, meter) => {
+      const check = (history: History, decidesAllLevels: boolean): Verdict => {
+        meter.bytes = 0
+        return new IsolationCheck(history, type, level, choice, meter).run(search, decidesAllLevels)
+      }
+      const { tolerate } = choice
+      return tolerate === undefined
+        ? check(fullHistory, true)
+        : checkWithToleratedAnomalies(fullHistory, level, tolerate, check)
+    }),
+  )
 
 /** Builds the `isolation` field of a plug-in. @param sources the supported sources of version order */
 export const definePlugInIsolationLevels = <S extends string>(

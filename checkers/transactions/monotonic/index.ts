@@ -8,10 +8,14 @@
  * Counters are treated as lengths, in either of Jepsen's formats: `{0 3, 1 5}`, or a timestamp and a number, `["2018-…" 3]`.
  * Rows of the form `{:val 3, :sts …}` are checked by `rows.ts`.
  */
+
 import type { Anomaly, CheckerPlugin, Edge, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
 import { NotInModel, primitive } from '../../core/model.ts'
+import { onlyIfBroken, withRules } from '../../core/rule.ts'
+import { convergenceRules, setRules } from '../../rules/collections.ts'
+import { pickIsolationRules } from '../../rules/transactions.ts'
 import { type Cycle, findShortCycles } from '../../shared/cycles.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { buildDigraph, EdgeList } from '../../shared/graph.ts'
@@ -30,6 +34,13 @@ import { asTransactions, isPlainOperation, unexpectedPlainOperation } from '../i
 import { checkRows, hasRows } from './rows.ts'
 
 const MAX_REPORTED = 10
+
+/** The last three rules name the anomalies of `rows.ts`. */
+const rules = [
+  ...pickIsolationRules('session-order', 'long-fork'),
+  ...[convergenceRules.lost, convergenceRules.duplicated].map(onlyIfBroken),
+  onlyIfBroken({ ...setRules['causal-reverse'], anomalies: ['reordered'] }),
+]
 
 /** A read of one list: `one` is the transaction, and `at` is the micro-operation. */
 interface ListRead {
@@ -201,13 +212,16 @@ const explainGrowthEdge = (
   throw new Error(`no list is shorter for ${from} than for ${to}`)
 }
 
-export const monotonicChecker = definePerKeyChecker('monotonic', (history, meter) => {
-  if (!isPlainOperation(history))
-    return checkGrowth(buildTransactionColumns(history, 'list-append'), meter)
-  return hasRows(history)
-    ? checkRows(history, meter)
-    : checkGrowth(buildTransactionColumns(convertCounterReads(history), 'rw-register'), meter)
-})
+export const monotonicChecker = withRules(
+  rules,
+  definePerKeyChecker('monotonic', (history, meter) => {
+    if (!isPlainOperation(history))
+      return checkGrowth(buildTransactionColumns(history, 'list-append'), meter)
+    return hasRows(history)
+      ? checkRows(history, meter)
+      : checkGrowth(buildTransactionColumns(convertCounterReads(history), 'rw-register'), meter)
+  }),
+)
 
 export default {
   summary: 'lists only grow, and all reads agree on the order',

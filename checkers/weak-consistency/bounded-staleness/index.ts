@@ -7,9 +7,12 @@
  * The checker decides k = 1 and k = 2 exactly. For a larger k it reports bounds, such as "at least 3, at most 5". A
  * violation is a read of a value that had not been written, or a read that is staler than the configured limit.
  */
+
 import type { Checker, CheckerPlugin } from '../../core/checker.ts'
 import type { Model } from '../../core/model.ts'
+import { withRules } from '../../core/rule.ts'
 import casRegister from '../../models/cas-register.ts'
+import { objectRules } from '../../rules/registers.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import { runWithinLimits } from '../../shared/limits.ts'
 import { toRegisterColumns } from '../../shared/registers/registers.ts'
@@ -23,12 +26,16 @@ export const boundedStaleness = (
   model: Model = casRegister as Model,
 ): Checker => {
   const settings = model.registers
-  return (history, limits) => {
-    if (settings === undefined) return { valid: 'unknown', reason: describeNoRegister(model) }
-    return runWithinLimits(`the model ${model.name}`, () =>
-      new StalenessAnalysis(toRegisterColumns(history, settings), bounds, limits).verdict(),
-    )
-  }
+  const isBounded = (bounds.versions ?? bounds.milliseconds) !== undefined
+  return withRules(
+    [objectRules.phantom, isBounded && objectRules['too-stale']],
+    (history, limits) => {
+      if (settings === undefined) return { valid: 'unknown', reason: describeNoRegister(model) }
+      return runWithinLimits(`the model ${model.name}`, () =>
+        new StalenessAnalysis(toRegisterColumns(history, settings), bounds, limits).verdict(),
+      )
+    },
+  )
 }
 
 const describeNoRegister = ({ name }: Model): string =>

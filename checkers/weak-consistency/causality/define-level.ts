@@ -2,9 +2,12 @@
  * Builds the checker for a consistency level that is defined on sessions of register operations. The checker searches for
  * violations, then minimizes and describes each one.
  */
+
 import { type Anomaly, type Checker, type CheckerPlugin, unlimited } from '../../core/checker.ts'
 import type { Model, RegisterSettings } from '../../core/model.ts'
+import { ALL_OTHERS, withRules } from '../../core/rule.ts'
 import casRegister from '../../models/cas-register.ts'
+import { objectRules, sessionRules } from '../../rules/registers.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
 import { Meter, runWithinLimits } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
@@ -21,13 +24,15 @@ import {
 /**
  * Builds the two checker fields of a plugin from a search: `check` for the default register model, and `against` for any
  * other.
+ * @param rule the rule that the level adds to the rule against values that nobody has written
  */
 export const defineLevel = (
   search: SessionSearch,
+  rule: keyof typeof sessionRules,
 ): Required<Pick<CheckerPlugin, 'check' | 'against'>> => {
-  const makeChecker =
-    (name: string, settings: RegisterSettings): Checker =>
-    (history, limits) =>
+  const rules = [objectRules.phantom, { ...sessionRules[rule], anomalies: ALL_OTHERS }]
+  const makeChecker = (name: string, settings: RegisterSettings): Checker =>
+    withRules(rules, (history, limits) =>
       runWithinLimits(`the model ${name}`, () => {
         const columns = toRegisterColumns(history, settings)
         const sessions = buildRegisterSessions(columns)
@@ -42,7 +47,8 @@ export const defineLevel = (
         )
         // No vacuity reason is passed here, because `unknown-if-vacuous.ts` handles histories without reads for all levels.
         return makeVerdict(dedupeByOperations(anomalies), [sessions.hidden], stats, undefined)
-      })
+      }),
+    )
   const against = ({ name, registers: settings }: Model): Checker | string =>
     settings === undefined
       ? `only histories of registers can be judged, and the model ${name} is none`

@@ -16,9 +16,12 @@
  * Jepsen's `set` and `set-full` check only the last of all reads, whichever node it came from. O(n log n) in operations and
  * elements of reads, and O(nodes) for each element.
  */
+
 import type { Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
 import { type History, NEMESIS, OK } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
+import { withRules } from '../../core/rule.ts'
+import { convergenceRules } from '../../rules/collections.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import {
   defineChecker,
@@ -56,35 +59,38 @@ export const createEventualChecker = ({
   graceMs = 0,
   order = 'realtime',
 }: EventualOptions): Checker =>
-  defineChecker('eventual', (history, meter) => {
-    const quiescentFrom = findQuiescence(history)
-    const cells: CellHistory = isSet(history)
-      ? new SetCells(history, quiescentFrom, order, meter)
-      : new RegisterCells(history, quiescentFrom, order, meter)
-    const { time } = history.columns
-    const from = (quiescentFrom < 0 ? 0 : time[quiescentFrom]!) + graceMs * 1e6
-    const replicas = findFinalReads(
-      history,
-      cells.reads,
-      ({ start }) => start > quiescentFrom && time[start]! >= from,
-    )
-    const findings = new EventualAnomalies(cells)
-    const unsettledReason = explainMissingQuiescence(history)
-    const comparison = new ReplicaComparison(cells, listNodes(history), findings, meter)
-    if (unsettledReason === undefined)
-      for (let key = 0; key < cells.keys; key++) comparison.visit(key, replicas.get(key))
-    const stats = {
-      ...makeStats(cells, findings),
-      ...measureConvergence(cells, comparison.agreeing, quiescentFrom),
-    }
-    const vacuous = cells.reads.length === 0 ? 'nothing was ever read' : undefined
-    return makeVerdict(
-      findings.formatAnomalies(),
-      [unsettledReason, ...comparison.reasons()],
-      stats,
-      vacuous,
-    )
-  })
+  withRules(
+    Object.values(convergenceRules),
+    defineChecker('eventual', (history, meter) => {
+      const quiescentFrom = findQuiescence(history)
+      const cells: CellHistory = isSet(history)
+        ? new SetCells(history, quiescentFrom, order, meter)
+        : new RegisterCells(history, quiescentFrom, order, meter)
+      const { time } = history.columns
+      const from = (quiescentFrom < 0 ? 0 : time[quiescentFrom]!) + graceMs * 1e6
+      const replicas = findFinalReads(
+        history,
+        cells.reads,
+        ({ start }) => start > quiescentFrom && time[start]! >= from,
+      )
+      const findings = new EventualAnomalies(cells)
+      const unsettledReason = explainMissingQuiescence(history)
+      const comparison = new ReplicaComparison(cells, listNodes(history), findings, meter)
+      if (unsettledReason === undefined)
+        for (let key = 0; key < cells.keys; key++) comparison.visit(key, replicas.get(key))
+      const stats = {
+        ...makeStats(cells, findings),
+        ...measureConvergence(cells, comparison.agreeing, quiescentFrom),
+      }
+      const vacuous = cells.reads.length === 0 ? 'nothing was ever read' : undefined
+      return makeVerdict(
+        findings.formatAnomalies(),
+        [unsettledReason, ...comparison.reasons()],
+        stats,
+        vacuous,
+      )
+    }),
+  )
 
 export const eventualChecker: Checker = createEventualChecker({})
 

@@ -3,10 +3,14 @@
  * of each violation. One verdict often decides other levels too. The checker therefore tries linearizability first, and then
  * works upwards from the weakest and cheapest level.
  */
+
 import type { Anomaly, Checker, CheckerPlugin, Limits, Stats, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
+import { type Rule, withRules } from '../../core/rule.ts'
 import casRegister from '../../models/cas-register.ts'
+import { objectRules } from '../../rules/registers.ts'
+import { successes } from '../../rules/situations.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
 import { type ConsistencyLevel, levels, listStrongerLevels, listWeakerLevels } from './levels.ts'
 
@@ -16,10 +20,16 @@ const spectrum = (model: Model): Checker | string =>
     ? `only histories of registers can be placed, and the model ${model.name} is none`
     : makeSpectrumChecker(model)
 
-const makeSpectrumChecker =
-  (model: Model): Checker =>
-  (history, limits) =>
-    new SpectrumCheck(model, history, limits).verdict()
+/** The history must satisfy the strongest level. A violation says how far it is from that. */
+const rule: Rule = {
+  ...objectRules.linearizable,
+  broken: (_, { strongest, weakestBroken }) =>
+    `keeps ${strongest === 'none' ? 'no consistency level' : strongest} and breaks ${weakestBroken}`,
+  situation: successes,
+}
+
+const makeSpectrumChecker = (model: Model): Checker =>
+  withRules([rule], (history, limits) => new SpectrumCheck(model, history, limits).verdict())
 
 class SpectrumCheck {
   private readonly known = new Map<string, Verdict['valid']>()

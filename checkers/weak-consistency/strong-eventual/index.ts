@@ -18,8 +18,11 @@
  * Version vectors are checked for divergence only. States are compared as JSON, so lists are ordered unless the data type is
  * a set. O(n log n) in the operations and the ids that reads name.
  */
+
 import type { Checker, CheckerPlugin, Stats } from '../../core/checker.ts'
 import { canonical } from '../../core/model.ts'
+import { type Rule, withRules } from '../../core/rule.ts'
+import { crdtRules } from '../../rules/collections.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import type { Meter } from '../../shared/limits.ts'
 import {
@@ -40,42 +43,59 @@ export interface StrongEventualOptions {
   readonly timestampOrder?: TimestampOrder | undefined
 }
 
+const listRules = (crdt: CrdtDefinition | undefined): readonly (Rule | false)[] => {
+  const fields = Object.values(crdt?.updates ?? {}).flat()
+  return [
+    crdtRules.divergence,
+    crdtRules.phantom,
+    crdtRules.undelivered,
+    crdt !== undefined && crdtRules['wrong-state'],
+    fields.includes('timestamp') && crdtRules['reversed-timestamps'],
+    fields.includes('observed') && crdtRules['wrong-observation'],
+  ]
+}
+
 export const createStrongEventualChecker = ({
   crdt,
   timestampOrder = 'session',
 }: StrongEventualOptions): Checker =>
-  definePerKeyChecker('strong-eventual', (history, meter) => {
-    const replicas = new ReplicaHistory(history, meter, crdt)
-    const formatter = new AnomalyFormatter(replicas)
-    const divergent = findDivergences(replicas, meter, crdt?.canonical ?? canonical)
-    const phantom = replicas.snapshots.filter((read) => replicas.phantomOf(read) !== undefined)
-    const { wrong, judged } = findWrongStates(replicas, meter, crdt)
-    const reversals = findTimestampReversals(replicas, meter, crdt, timestampOrder)
-    const undelivered =
-      explainMissingQuiescence(history) === undefined ? findUndelivered(replicas, meter) : []
-    const stats: Stats = {
-      updates: replicas.updates,
-      reads: replicas.snapshots.length,
-      divergent: divergent.length,
-      phantom: phantom.length,
-      undelivered: undelivered.length,
-      wrongState: wrong.length,
-      ...(crdt === undefined ? {} : { judgedStates: judged, reversedTimestamps: reversals.length }),
-    }
-    return makeVerdict(
-      [
-        formatter.formatDivergence(divergent),
-        formatter.formatPhantom(phantom),
-        crdt === undefined ? undefined : formatter.formatWrongState(wrong, crdt),
-        formatter.formatReversal(reversals),
-        formatter.formatObservation(findWrongObservations(replicas, meter, crdt, timestampOrder)),
-        formatter.formatUndelivered(undelivered),
-      ],
-      [],
-      stats,
-      replicas.snapshots.length === 0 ? 'nothing was ever read' : undefined,
-    )
-  })
+  withRules(
+    listRules(crdt),
+    definePerKeyChecker('strong-eventual', (history, meter) => {
+      const replicas = new ReplicaHistory(history, meter, crdt)
+      const formatter = new AnomalyFormatter(replicas)
+      const divergent = findDivergences(replicas, meter, crdt?.canonical ?? canonical)
+      const phantom = replicas.snapshots.filter((read) => replicas.phantomOf(read) !== undefined)
+      const { wrong, judged } = findWrongStates(replicas, meter, crdt)
+      const reversals = findTimestampReversals(replicas, meter, crdt, timestampOrder)
+      const undelivered =
+        explainMissingQuiescence(history) === undefined ? findUndelivered(replicas, meter) : []
+      const stats: Stats = {
+        updates: replicas.updates,
+        reads: replicas.snapshots.length,
+        divergent: divergent.length,
+        phantom: phantom.length,
+        undelivered: undelivered.length,
+        wrongState: wrong.length,
+        ...(crdt === undefined
+          ? {}
+          : { judgedStates: judged, reversedTimestamps: reversals.length }),
+      }
+      return makeVerdict(
+        [
+          formatter.formatDivergence(divergent),
+          formatter.formatPhantom(phantom),
+          crdt === undefined ? undefined : formatter.formatWrongState(wrong, crdt),
+          formatter.formatReversal(reversals),
+          formatter.formatObservation(findWrongObservations(replicas, meter, crdt, timestampOrder)),
+          formatter.formatUndelivered(undelivered),
+        ],
+        [],
+        stats,
+        replicas.snapshots.length === 0 ? 'nothing was ever read' : undefined,
+      )
+    }),
+  )
 
 export const strongEventualChecker: Checker = createStrongEventualChecker({})
 

@@ -11,7 +11,9 @@
  *
  * Checkers and anomalies that are not listed wait for the end of the history, so adding one cannot cause a false alarm.
  */
+
 import type { Anomaly, Checker, InitialValues } from '../../../checkers/core/checker.ts'
+import { withRules } from '../../../checkers/core/rule.ts'
 import { CONSISTENCY_LEVELS, TRANSACTION_CHECKERS } from '../no-real-time.ts'
 import { knowsAllWriters } from './unique-writes.ts'
 
@@ -114,9 +116,8 @@ export const restrictToSettledAnomalies = (
     }),
   )
 
-const restrict =
-  (check: Checker, rule: Rule, context: PrefixContext): Checker =>
-  (history, limits) => {
+const restrict = (check: Checker, rule: Rule, context: PrefixContext): Checker =>
+  withRules(check.rules, (history, limits) => {
     const verdict = check(history, limits)
     const isSettled = ({ type, ops }: Anomaly): boolean =>
       rule === 'known-writers'
@@ -126,4 +127,4 @@ const restrict =
     return first === undefined
       ? { valid: 'unknown', code: 'incomplete-run', reason: 'the history has not ended' }
       : { ...verdict, valid: false, anomalies: [first, ...rest] }
-  }
+  })

@@ -179,6 +179,9 @@ export class EpisodeRunner {
       kind: 'warning',
       message: `${this.formatName(active.number)}: ${remark}`,
       unnoticedEpisode: active.number,
+      ...(this.options.faults.get(this.episode(active.number).fault)!.firesLater && {
+        hasNotFired: true,
+      }),
     })
   }
 

@@ -33,8 +33,14 @@ const readContent = (file: string): Schedule => {
   const isWithin = typeof found === 'object' && found !== null && 'schedule' in found
   const result = schedule.safeParse(isWithin ? found.schedule : found)
   if (!result.success) throw new UsageError(`${file}: ${formatFirstIssue(result.error)}`)
-  const around = isWithin && 'system' in found ? found.system : undefined
-  return typeof around === 'string' ? { ...result.data, system: around } : result.data
+  const { system, title } = isWithin
+    ? (found as Readonly<Record<string, unknown>>)
+    : ({} as Readonly<Record<string, unknown>>)
+  return {
+    ...result.data,
+    ...(typeof system === 'string' && { system }),
+    ...(typeof title === 'string' && { title }),
+  }
 }
 
 /** Reads a JSON file, by default one that the user has named. @throws UsageError naming the file */

@@ -1,0 +1,69 @@
+/** The rules that apply to a run whatever its workload: the nodes stay up, answer in the right form, recover, and meet their goals. */
+import type { Anomaly } from '../core/checker.ts'
+import { ALL_OTHERS, defineRules } from '../core/rule.ts'
+import { successes } from './situations.ts'
+
+/** The details are in the headline, because no table of operations shows them. */
+const withSummary =
+  (verb: string) =>
+  ({ summary }: Anomaly): string =>
+    `${verb}: ${summary}`
+
+/** A history records these anomalies, but not their absence: it does not say whether anybody was watching. */
+const unseen = (text: string) => ({ text, count: () => undefined })
+
+export const runRules = defineRules(
+  { source: 'schism; see docs/concepts/runs.md' },
+  {
+    crash: {
+      says: 'no node crashes',
+      broken: withSummary('crashed'),
+      situation: successes,
+    },
+    'malformed-answer': {
+      says: 'every answer has the form of its data type',
+      broken: withSummary('answered garbage'),
+      situation: successes,
+    },
+    'protocol-error': {
+      says: 'a program prints only valid messages',
+      broken: withSummary('broke the protocol'),
+      source: "Maelstrom's protocol",
+      situation: unseen('a message of a program'),
+    },
+    assertion: {
+      says: "the system's own assertions hold",
+      broken: withSummary('broke an assertion'),
+      source: 'the tested system',
+      situation: unseen('an assertion that a node evaluated'),
+    },
+    'no-progress': {
+      says: 'the system serves its clients once all faults are healed',
+      broken: ({ type, node }) =>
+        type === 'message-storm'
+          ? 'exchanged messages without end'
+          : `stopped serving ${node === undefined ? 'some or all of its clients' : `the clients of ${node}`}`,
+      source: 'Alpern and Schneider 1985',
+      situation: successes,
+      anomalies: ALL_OTHERS,
+    },
+    'too-slow': {
+      says: 'the latency is within its limit',
+      broken: 'was slower than its limit allows',
+      source: '--expect-latency',
+      situation: successes,
+    },
+    'too-many-messages': {
+      says: 'the number of messages per operation is within its limit',
+      broken: 'sent more messages than its limit allows',
+      source: '--expect-messages-per-op',
+      situation: successes,
+    },
+    unavailable: {
+      says: 'the share of answered operations is within its limit',
+      broken: 'answered too few operations',
+      source: '--expect-availability',
+      situation: successes,
+    },
+  },
+)

@@ -1,0 +1,11 @@
+/** Tells an answer of the system from an error. */
+import { FAIL, type History, NONE, OK, UNEXPLAINED } from '../core/history/history.ts'
+
+/** Whether the operation invoked at `position` was answered: it completed ok, or it failed without an error. */
+export const isAnswered = (history: History, position: number): boolean => {
+  const { type, partner } = history.columns
+  const completion = partner[position]!
+  if (completion === NONE) return false
+  if (type[completion] === OK) return true
+  return type[completion] === FAIL && [undefined, UNEXPLAINED].includes(history.error(completion))
+}
