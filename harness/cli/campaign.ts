@@ -68,7 +68,7 @@ export const campaignCommand = defineCommand({
       if (args.json) printJson({ outcome, reasons, folder, campaign: record })
       else {
         printFindings(record, store)
-        console.log(campaign.describeSession())
+        console.log([campaign.describeSession(), ...campaign.describeRules()].join('\n'))
         console.log(`campaign ${name} has ${pluralize(countRuns(record), 'run')} in all`)
         if (expected !== undefined) console.log(expected)
       }

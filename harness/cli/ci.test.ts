@@ -42,7 +42,7 @@ const plan = join(root, 'corpus/findings/raft/RA3/plan.json')
 const runs = {
   valid: { system: 'raft', workload: 'register', timeLimit: 5, rate: 50 },
   violation: { system: 'raft', plan },
-  unknown: { system: 'raft', workload: 'register', timeLimit: 1, rate: 2 },
+  unknown: { system: 'raft', workload: 'register', timeLimit: 1, rate: 1, seeds: [1] },
   environment: { system: own('unwell.mjs') },
   lost: {
     system: own('fatal.mjs', "if (process.argv[1].endsWith('runner-main.js')) process.exit(9)"),
@@ -209,7 +209,7 @@ test('test and hunt also write a JUnit file, and reject an unwritable path befor
   const found = await start([...sim, '--plan', plan, '--junit', 'test.xml'])
   expect(found.exitCode).toBe(1)
   expect(fileOf('test.xml')).toMatch(
-    /<failure type="violation" message="raft answered a read of a register with a stale value /,
+    /<failure type="violation" message="raft answered a read with a stale value /,
   )
   const hunt = ['hunt', 'raft', '--seeds', '1..1', '--time-limit', '2', '--jobs', '1', '--quiet']
   const hunted = await start([...hunt, '--junit', 'hunt.xml'])

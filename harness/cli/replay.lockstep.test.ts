@@ -27,7 +27,7 @@ const writeScript = (first = ''): readonly string[] => {
 test('the stored finding of a program runs only if the user names the program, and replays exactly', async () => {
   expect((await schism('replay', finding[0]!)).stderr).toMatch(/names code that you have not run/)
   const { stdout } = await schism('replay', ...finding, '--runs', '2')
-  expect(stdout).toMatch(/^VIOLATION .*divergence.*3 nodes on virtual time/s)
+  expect(stdout).toMatch(/^VIOLATION .*3 nodes on virtual time.*divergence/s)
   expect(stdout).toContain('2 of 2 replays gave the same history')
 })
 
@@ -96,18 +96,16 @@ test('a program that does not start gets a hint about the sandbox', async () => 
   expect([exitCode, stdout]).toEqual([253, expect.stringMatching(/no network.*--backend programs/)])
 })
 
-test.each([
-  ['a file', 'cat ../lib'],
-  ['a variable', 'echo SSH_KEY_FILE is not set >&2'],
-])('a program that later crashes for lack of %s has no verdict', async (_, command) => {
+test('the words in its log do not excuse the crash of a program, and a note says what the sandbox lacks', async () => {
+  const command = 'cat ../lib; echo SSH_KEY_FILE is not set >&2'
   const { stdout, exitCode } = await commandIn({ cwd, env: { SSH_KEY_FILE: 'key' } })(
     'test',
     ...writeScript(`(sleep 0.1; ${command}; kill $$) &`),
   )
   expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
-    /^UNKNOWN.*the sandbox may have caused that; use --backend programs/,
+    /^VIOLATION ids.sh crashed.*note .*no network.*use --backend programs/,
   )
-  expect(exitCode).toBe(2)
+  expect(exitCode).toBe(1)
 })
 
 test('more nodes than the supervisor has are refused', async () => {

@@ -77,7 +77,7 @@ test.each([
       /^0 VALID/,
     )
     expect(await run(program, `-w ${workload} --node-count 2 --concurrency 2n${hurry}`)).toMatch(
-      new RegExp(`^1 VIOLATION .*(${anomaly})`),
+      new RegExp(`^1 VIOLATION .*(${anomaly})`, 's'),
     )
   },
 )
@@ -146,7 +146,7 @@ test.each([
   ],
   [
     'answers twice, and ignores SIGTERM',
-    'if (requests === 2) reply(), process.on("SIGTERM", () => {})',
+    'if (requests === 2) reply(), process.on("SIGTERM", () => {}), setInterval(() => {}, 1000)',
     '',
     /^0 .*n0 answered request 1 of c\d twice.*n0 ignored SIGTERM/,
   ],
@@ -208,7 +208,7 @@ test('a hunt in real time prints a command that repeats its violation', async ()
     )
   const { stdout } = await schism(...words, writeNode())
   const command = /^repeat +npx schism (.*)/m.exec(stdout)![1]!
-  expect((await schism(...command.split(' '))).stdout).toMatch(/^VIOLATION .*duplicated/)
+  expect((await schism(...command.split(' '))).stdout).toMatch(/^VIOLATION .*one ID twice/)
 })
 
 test.each(['', realTime])(

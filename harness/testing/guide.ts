@@ -52,7 +52,9 @@ export const runGuideStep = async ({ file, text }: Step, at: string): Promise<st
     },
   )
   expect(exitCode, `${text}\n${all}`).toBe(Number(code))
-  if (exitCode === 1) expect(stdout).toMatch(new RegExp(`^VIOLATION .*(${anomaly})`))
+  // The comment quotes the headline, or names the anomaly in the lines below it.
+  const violation = new RegExp(`^VIOLATION (.*(${anomaly})|[^]*[( ](${anomaly})[,:])`)
+  if (exitCode === 1) expect(stdout).toMatch(violation)
   if (text.includes(' test ') && exitCode === 0) expect(stdout).toMatch(/^VALID /)
   return String(stdio[3]).trim()
 }

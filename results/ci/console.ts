@@ -1,7 +1,13 @@
 /** The console report at the end of a CI run: the cases that need attention, worst first, and then the counts. */
 import chalk from 'chalk'
 import { printableLine } from '../report/text.ts'
-import { describeCounts, describeRepeats, describeShard, describeSkippedCases } from './describe.ts'
+import {
+  describeCounts,
+  describeRepeats,
+  describeShard,
+  describeSkippedCases,
+  describeUntestedRules,
+} from './describe.ts'
 import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
 
 /** Maximum number of cases that are printed in full. */
@@ -17,6 +23,7 @@ export const formatConsoleReport = (record: CiRecord): string => {
   const detailed = bad.filter(({ detail }) => detail !== undefined).slice(0, MAX_DETAILED_CASES)
   const rest = bad.filter((one) => !detailed.includes(one) && one.result !== 'not-run')
   const left = rest.length - MAX_CASE_LINES
+  const untested = describeUntestedRules(record).map((text) => printableLine(text, 500))
   const shard = describeShard(record)
   return [
     ...detailed.map(detailOf),
@@ -25,6 +32,7 @@ export const formatConsoleReport = (record: CiRecord): string => {
     ...describeSkippedCases(record).map((text) =>
       chalk.yellow(printableLine(text, MAX_SKIPPED_LENGTH)),
     ),
+    ...(untested.length === 0 ? [] : [chalk.yellow(untested.join('\n'))]),
     ...record.problems.map(({ message }) => chalk.red(printableLine(message))),
     `${shard === '' ? '' : `${shard}: `}${describeCounts(record.cases)} in ${Math.round(record.tookMs / 1000)} s`,
   ].join('\n\n')

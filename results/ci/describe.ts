@@ -1,5 +1,7 @@
 /** Text helpers that all CI report formats share. */
+
 import { backendTraits } from '../backends.ts'
+import { listRuleTexts } from '../report/rules.ts'
 import { pluralize } from '../report/text.ts'
 import { type CaseRecord, type CiRecord, countByResult } from './record.ts'
 
@@ -71,3 +73,10 @@ const formatBudget = (ms: number): string =>
 
 /** Maximum number of cases that are listed by name for each reason. */
 const MAX_NAMED_CASES = 20
+
+/** Names the rules that no case has tested for their system. A case that passes says nothing about them. */
+export const describeUntestedRules = ({ cases }: CiRecord): readonly string[] =>
+  [...new Set(cases.map(({ system }) => system))].flatMap((system) => {
+    const rules = cases.flatMap((one) => (one.system === system ? (one.rules ?? []) : []))
+    return listRuleTexts(rules, 'not-tested').map((text) => `not tested for ${system}: ${text}`)
+  })

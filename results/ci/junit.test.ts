@@ -35,6 +35,7 @@ const parser = new XMLParser({
 interface Suite {
   readonly '@name': string
   readonly '@failures': string
+  readonly 'system-out': string
   readonly properties: { readonly property: readonly { '@name': string; '@value': string }[] }
   readonly testcase: Readonly<
     Record<string, string | { readonly '@message': string; readonly '#text': string }>
@@ -80,6 +81,19 @@ describe('a JUnit file', () => {
     const failure = suite!.testcase.failure as { '@message': string; '#text': string }
     expect(failure['@message']).toContain('stale value')
     expect(failure['#text']).toContain('time s  process')
+  })
+
+  test('lists the rules of a case as held or not tested', () => {
+    const rule = { checker: 'set', source: 'Jepsen', situation: 'a read' }
+    const rules = [
+      { ...rule, name: 'lost', says: 'no add is lost', status: 'held', tested: 7 },
+      { ...rule, name: 'stale', says: 'no read is stale', status: 'not-tested', tested: 0 },
+    ] as const
+    const [suite] = suitesOf(makeRecord([{ ...makeCase(), rules }]))
+    expect(suite!['system-out'].split('\n')).toEqual([
+      'held: no add is lost (7×)',
+      'not tested: no read is stale (needs a read)',
+    ])
   })
 
   test('reports a problem outside the cases as a case with an error', () => {

@@ -4,7 +4,9 @@
  * Text may come from the system under test, so characters that XML forbids are replaced. The document stays within the size
  * limits of the strictest reader.
  */
+
 import { XMLBuilder } from 'fast-xml-parser'
+import { describeRule, mergeRules, ruleLabels } from '../report/rules.ts'
 import { printableLine } from '../report/text.ts'
 import { describeRepeats, describeVerdict, truncateBytes } from './describe.ts'
 import { type CaseRecord, type CiRecord, sortWorstFirst } from './record.ts'
@@ -60,6 +62,8 @@ interface Suite {
   readonly classname: string
   readonly tookMs: number
   readonly properties: Readonly<Record<string, string>>
+  /** One line for each rule. */
+  readonly output?: string
   /** The failure, error or skipped element; absent if the case passed. */
   readonly ended?: ResultElement
 }
@@ -73,7 +77,7 @@ interface ResultElement {
 
 const suiteOf = (
   record: CiRecord,
-  { name, classname, tookMs, properties, ended }: Suite,
+  { name, classname, tookMs, properties, output = '', ended }: Suite,
 ): object => {
   const time = (tookMs / 1000).toFixed(3)
   const count = (kind: ResultElement['kind']): number => (ended?.kind === kind ? 1 : 0)
@@ -99,7 +103,7 @@ const suiteOf = (
       '@time': time,
       ...(ended === undefined ? {} : { [ended.kind]: contentOf(ended) }),
     },
-    'system-out': '',
+    'system-out': xmlText(output),
     'system-err': '',
   }
 }
@@ -117,9 +121,13 @@ const caseOf = (one: CaseRecord, maxBytes: number): Suite => {
     classname: `${one.system}.${one.workload}`,
     tookMs: one.tookMs,
     properties: propertiesOf(one),
+    output: truncateBytes(listRuleLines(one).join('\n'), maxBytes),
     ...(ended === undefined ? {} : { ended }),
   }
 }
+
+const listRuleLines = ({ rules = [] }: CaseRecord): readonly string[] =>
+  mergeRules(rules).map((rule) => `${ruleLabels[rule.status]}: ${describeRule(rule)}`)
 
 /** Reports a problem outside the cases as a case with an error, because JUnit readers show only cases. */
 const problemOf = (problem: string): Suite => ({

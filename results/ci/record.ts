@@ -2,11 +2,13 @@
  * `ci.json`, the output of `schism ci`, with one record per case. All other reports (JUnit, Markdown, annotations) are
  * generated from it, including the merged reports of several shards.
  */
+
 import { z } from 'zod'
 import { readJson } from '../archive/read-json.ts'
 import { reasonSchema } from '../archive/verdict.ts'
 import { backendNames, upgradeStoredRun } from '../backends.ts'
 import { type Conclusion, conclude, concludeWith, hasReason, outcomes, VALID } from '../outcome.ts'
+import { judgedRule } from '../rules.ts'
 import { violationShare } from '../violation-share.ts'
 
 const count = z.number().int().nonnegative()
@@ -54,6 +56,11 @@ export const caseRecord = z.object({
     .string()
     .optional()
     .describe('for a violation: faults that were active during its proof'),
+  rules: z
+    .array(judgedRule)
+    .readonly()
+    .optional()
+    .describe('each rule, and whether it was tested and held'),
   expected: z.string().optional().describe('expected violation, and whether it was found'),
   detail: z.string().optional().describe('text report, if the test did not pass'),
   tookMs: z.number().nonnegative().describe('duration, including retries'),

@@ -9,6 +9,7 @@ import {
   describeRepeats,
   describeShard,
   describeSkippedCases,
+  describeUntestedRules,
   describeVerdict,
   truncateBytes,
 } from './describe.ts'
@@ -27,6 +28,9 @@ export const formatMarkdownSummary = (record: CiRecord, bytes = MAX_SUMMARY_BYTE
     ...bad.map((one, at) => renderCase(one, at < MAX_DETAILED_CASES)),
     ...describeSkippedCases(record).map(
       (text) => `\n### ${resultLabels['not-run']}\n\n${escapeMarkdown(text, MAX_SKIPPED_LENGTH)}\n`,
+    ),
+    ...describeUntestedRules(record).map(
+      (text, nth) => `${nth === 0 ? '\n' : ''}- ${escapeMarkdown(text, 500)}\n`,
     ),
     ...(passed.length === 0 ? [] : [TABLE]),
     ...passed.map(rowOf),

@@ -28,8 +28,8 @@ const RUN_AGAIN =
   'checks the machine; schism clean removes what an earlier run left behind.'
 
 const TOO_FEW_OPERATIONS =
-  'Too few operations succeeded; the errors below say why. Try a longer run (--time-limit), a lower rate ' +
-  '(--rate) or fewer faults.'
+  'Too few operations succeeded. Try a longer run (--time-limit). If calls fail, the errors below say why; then ' +
+  'try a lower rate (--rate) or fewer faults.'
 
 const NO_EFFECT =
   'The fault never took effect, so the run says nothing about it. The table of faults below shows the ' +
@@ -38,6 +38,9 @@ const NO_EFFECT =
 /** The advice for each reason code. `RUN` is replaced by the run's ID. Codes whose message is enough have no advice. */
 const advice: AdviceTable = {
   vacuous: TOO_FEW_OPERATIONS,
+  'rule-not-tested':
+    'Run longer (--time-limit), or with more clients (--concurrency) or more operations (--rate). If calls fail, the ' +
+    'errors below say why.',
   'too-few-operations': TOO_FEW_OPERATIONS,
   'no-final-reads':
     'The final reads did not start or did not complete. See the errors below, and allow operations more ' +

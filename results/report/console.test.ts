@@ -26,7 +26,7 @@ describe('the first line', () => {
     [
       'of a loss',
       report(set),
-      /^VIOLATION {2}redis-sentinel lost \d+ of 3,\d+ acknowledged adds to a set \(promised: best-effort; /,
+      /^VIOLATION {2}redis-sentinel lost \d+ of 3,\d+ acknowledged adds to a set \(the vendor documents/,
     ],
     [
       'of a valid run',
@@ -128,10 +128,34 @@ test('the headline calls a lost element vendor-documented, but never an invented
     report(set, { anomalies: [{ ...set.verdict.anomalies[0]!, type }] })
       .split('\n\n')[0]!
       .replaceAll(/\s+/g, ' ')
-  expect(headline('lost')).toMatch(
-    /\(promised: best-effort; the vendor documents that this can happen\)$/,
+  expect(headline('lost')).toMatch(/\(the vendor documents that this can happen\)$/)
+  expect(headline('unexpected')).not.toMatch(/vendor|promised/)
+})
+
+test('a rule that does not follow from the promised model is reported without that promise', () => {
+  const run = { ...set.run, claim: { model: 'at-least-once', says: 'every job runs' } } as const
+  const { isOfModel: _, ...rule } = set.verdict.rules![0]!
+  const text = report({ ...set, run }, { rules: [rule] })
+  expect(text).toContain(`broken     ${rule.says}`)
+  expect(text).not.toMatch(/promised|every job runs/)
+})
+
+test('a title is the headline only of the anomaly that it describes', () => {
+  const headline = (anomaly: string) =>
+    report({ ...set, run: { ...set.run, title: { text: 'a replica forgets', anomaly } } })
+  expect(headline('lost')).toMatch(/^VIOLATION {2}redis-sentinel: a replica forgets/)
+  expect(headline('crash')).not.toContain('a replica forgets')
+})
+
+test('a valid run lists the rules that held, and those that it did not test', () => {
+  const rule = { checker: 'c', name: 'n', source: 's', situation: 'a failed add' }
+  const rules = [
+    { ...rule, says: 'adds last', status: 'held', tested: 1200 },
+    { ...rule, says: 'failed adds vanish', status: 'not-tested', tested: 0 },
+  ] as const
+  expect(report(register, { rules })).toContain(
+    'held       adds last (1,200×)\nnot tested failed adds vanish (needs a failed add)\n',
   )
-  expect(headline('unexpected')).toMatch(/\(promised: best-effort\)$/)
 })
 
 test('leader changes are unknown if the system does not report its leader', () => {
@@ -213,7 +237,7 @@ test('tolerates open operations, unknown indexes and malformed nemesis events', 
   ] as never)
   const anomaly = { type: 'G1c', summary: 's', ops: [5, 77], checker: 'c' }
   const text = report({ ...set, history }, { anomalies: [anomaly] })
-  expect(text).toMatch(/^VIOLATION {2}redis-sentinel shows the anomaly G1c /)
+  expect(text).toMatch(/^VIOLATION {2}redis-sentinel shows the anomaly G1c\n/)
   expect(text).toMatch(/add .* info .* never$/m)
 })
 
@@ -261,19 +285,11 @@ describe('an imported history', () => {
     for (const text of [valid, violation]) expect(text).not.toMatch(/fault|leader/)
   })
 
-  test('gets a headline that does not guess the type of object', () => {
-    const violated = (checker: string, type: string, stats = {}) => {
-      const anomalies = [{ type, summary: '', ops: [0], checker }]
-      const checkers = {
-        [checker]: { valid: false, stats: { lost: 1, acknowledged: 2, ...stats } },
-      }
-      const change = { valid: false, outcome: 'violation', anomalies, checkers } as const
-      return told({ ...register.verdict, ...change }, history).split('\n')[0]
-    }
-    expect(violated('total-queue', 'lost')).toMatch(/ lost 1 of 2 acknowledged enqueues$/)
-    expect(violated('set', 'lost', { lostUnacknowledged: 1 })).toMatch(/ lost 1 element$/)
-    expect(violated('linearizable', 'nonlinearizable')).toMatch(/ no order explains 1 operation$/)
-    expect(violated('linearizable', 'duplicated', '')).toMatch(/ duplicated an element$/)
+  test('gets the headline of the rule that broke, and never the claim of a system', () => {
+    const anomalies = [{ type: 'failed', summary: '', ops: [0], checker: 'set', rule: 'lost' }]
+    const rules = [{ ...set.verdict.rules![0]!, headline: 'gave up on a job' }]
+    const text = told({ ...set.verdict, anomalies, rules }, history)
+    expect(text.split('\n')[0]).toMatch(/ gave up on a job$/)
   })
 
   test('with nemesis events gets its faults and leader changes reported', () => {

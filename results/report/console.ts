@@ -11,6 +11,7 @@ import type { History } from '../../checkers/core/history/history.ts'
 import { backendTraits } from '../backends.ts'
 import { listErrorReasons } from '../outcome.ts'
 import { formatReplayCommand } from '../replay-command.ts'
+import type { JudgedRule } from '../rules.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
 import { suggestNextSteps } from './advice.ts'
@@ -37,6 +38,7 @@ import {
 } from './proof.ts'
 import { describeProofContext } from './proof-context.ts'
 import { selectProofLines } from './proof-logs.ts'
+import { listRuleTexts, ruleLabels } from './rules.ts'
 import { countLeaderChanges, type FaultView } from './run-events.ts'
 import { listSentStatements } from './statements.ts'
 import { joinBlocks, textTable, wrap } from './terminal.ts'
@@ -150,10 +152,24 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
   const { run, verdict } = findings
   const { kept, broken, open } = verdict.valid === false ? summarizeLevels(findings) : {}
   const isPlaced = kept !== undefined && broken !== undefined
+  const promised = formatPromise(findings)
+  const listRules = (status: JudgedRule['status']): readonly string[] =>
+    listRuleTexts(verdict.rules, status).flatMap((text, nth) =>
+      // A hanging indent shows where each rule begins.
+      wrap(text, WIDTH - LABEL_WIDTH - 2).map(
+        (part, line) =>
+          label(nth + line === 0 ? ruleLabels[status] : '') + (line === 0 ? '' : '  ') + part,
+      ),
+    )
   return [
     ...labelled('tested', run === undefined ? [] : [describeRun(run)]),
-    ...labelled('promised', [formatPromise(findings)]),
+    ...labelled('promised', promised === undefined ? [] : [promised]),
+    ...listRules('broken'),
     ...labelled('found', listFindingSummaries(findings)),
+    // After a violation, the proof matters more than the rules that held.
+    ...(verdict.valid === false || neverStarted(findings)
+      ? []
+      : [...listRules('held'), ...listRules('not-tested')]),
     ...labelled(
       'level',
       isPlaced ? [`keeps ${kept}; breaks ${broken}${open === undefined ? '' : `; ${open}`}`] : [],

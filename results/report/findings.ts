@@ -30,6 +30,7 @@ export const buildReportInput = (
 /** These reasons mean that the run tested too little. The others mean that a checker could not decide. */
 const VACUOUS: readonly ReasonCode[] = [
   'vacuous',
+  'rule-not-tested',
   'too-few-operations',
   'fault-without-effect',
   'fault-unnoticed',

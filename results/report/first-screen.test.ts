@@ -211,8 +211,13 @@ describe('the error of a node', () => {
   const message = 'n0 ended with exit code 1; its log says: Error: boom'
 
   test('appears once on the console if the node crashed', () => {
-    const anomalies = [{ type: 'crash', checker: 'run-processes', summary: message, ops: [] }]
-    const verdict = { ...set.verdict, anomalies, notes }
+    const anomalies = [
+      { type: 'crash', checker: 'run-processes', summary: message, ops: [], rule: 'lost' },
+    ]
+    const rules = [
+      { ...set.verdict.rules![0]!, checker: 'run-processes', headline: `crashed: ${message}` },
+    ]
+    const verdict = { ...set.verdict, anomalies, rules, notes }
     expect(consoleReport({ ...set, verdict, folder: 'x' }).match(/boom/g)).toHaveLength(1)
     expect(screen(set, verdict).notes).toEqual([place, notes[1]])
   })

@@ -2,6 +2,7 @@
  * Data for the top of the page: the headline, the consistency levels, and the command that repeats the run. A vacuous run
  * leads with the reason and advice, so that it is not mistaken for a valid run.
  */
+
 import type { Stats } from '../../checkers/core/checker.ts'
 import { listErrorReasons, outcomeOfReason, type ReasonCode } from '../outcome.ts'
 import type { Placement } from '../run.ts'
@@ -17,7 +18,8 @@ import {
   listPassedCheckers,
 } from './headline.ts'
 import type { LogLine } from './log-excerpt.ts'
-import { printableLine } from './text.ts'
+import { listRuleTexts, mergeRules, ruleLabels } from './rules.ts'
+import { formatCount, printableLine } from './text.ts'
 
 export type VerdictOverview = ReturnType<typeof buildVerdictOverview>
 
@@ -50,6 +52,19 @@ export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly 
     reasons: hasStarted ? undecided(findings) : [],
     advice: isSettled ? [] : suggestNextSteps(findings),
     promised: formatPromise(findings),
+    brokenRules: listRuleTexts(verdict.rules, 'broken'),
+    untestedRules: hasStarted && !isViolated ? listRuleTexts(verdict.rules, 'not-tested') : [],
+    /** The rows of the table of all rules. */
+    rules: mergeRules(hasStarted ? (verdict.rules ?? []) : []).map(
+      ({ status, says, situation, tested, source }) =>
+        [
+          ruleLabels[status],
+          says,
+          situation,
+          tested === undefined ? '' : formatCount(tested),
+          source,
+        ].map((text) => printableLine(text, 400)),
+    ),
     // Omit the consistency levels of a failed run, because such a run does not show that the system satisfies any level.
     standing: isSettled || isViolated ? summarizeLevels(findings) : {},
     found:
@@ -101,6 +116,7 @@ const shortHeadline = (findings: ReportInput): Headline => {
 const AFTER_VIOLATION: readonly ReasonCode[] = [
   'incomplete-run',
   'no-final-reads',
+  'rule-not-tested',
   'too-few-operations',
   'vacuous',
 ]

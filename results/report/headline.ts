@@ -1,12 +1,14 @@
 /**
- * States the verdict in one sentence: what the system violated and what its vendor promises. Common anomalies have their
- * own sentence. The others get their name from the literature; the checker's summary follows below the headline.
+ * States the verdict in one sentence. A violation names the rule that broke, and the promised model only if the rule follows
+ * from it. The checker's summary follows below the headline.
  */
+
 import { getOwnValue } from '../../checkers/core/maps.ts'
 import { hasReason, isLimitOfBackend, type Reason } from '../outcome.ts'
-import type { FoundAnomaly, RunRecord, VerdictRecord } from '../run.ts'
+import type { VerdictRecord } from '../run.ts'
 import { describeTestSubject, neverStarted, type ReportInput } from './findings.ts'
-import { formatCount, formatList, pluralize, printableLine } from './text.ts'
+import { findRuleOf } from './rules.ts'
+import { formatList, pluralize, printableLine } from './text.ts'
 
 export type Tone = 'good' | 'bad' | 'unsure' | 'broken'
 
@@ -60,14 +62,23 @@ const DOCUMENTED_AT_BEST_EFFORT: ReadonlySet<string> = new Set([
   'two-holders',
 ])
 
+/** Whether the first anomaly is one that the vendor documents. It then breaks the rule that schism checks, but no promise. */
+const isDocumented = ({ run, verdict: { anomalies } }: ReportInput): boolean =>
+  run?.claim.model === 'best-effort' && DOCUMENTED_AT_BEST_EFFORT.has(anomalies[0]?.type ?? '')
+
+/** Whether the system's claim bears on the verdict. It does not if another rule broke, such as one about cancelled jobs. */
+const isClaimAtStake = ({ verdict }: ReportInput): boolean =>
+  verdict.anomalies.length === 0 || findRuleOf(verdict, verdict.anomalies[0])?.isOfModel === true
+
 /** Formats the vendor's promise for the headline. It also says so if the workload checked a stronger level than promised. */
-const describePromise = ({ run, verdict: { placement, anomalies } }: ReportInput): string => {
-  // A crash or an outage has nothing to do with the consistency level.
-  if (run === undefined || anomalies[0]?.checker.startsWith('run-')) return ''
+const describePromise = (findings: ReportInput): string => {
+  const { run, verdict } = findings
+  if (run === undefined || !isClaimAtStake(findings)) return ''
+  if (isDocumented(findings)) return ' (the vendor documents that this can happen)'
   const model = printableLine(run.claim.model, 60)
-  if (model === 'best-effort' && DOCUMENTED_AT_BEST_EFFORT.has(anomalies[0]?.type ?? ''))
-    return ` (promised: ${model}; the vendor documents that this can happen)`
-  const { strongest = '', weakestBroken = 'none' } = placement ?? {}
+  // Best effort is no promise that a rule could break.
+  if (model === 'best-effort') return ''
+  const { strongest = '', weakestBroken = 'none' } = verdict.placement ?? {}
   return strongest.split(', ').includes(model) && weakestBroken !== 'none'
     ? ` (promised: ${model}; the history is ${model}, but not ${printableLine(weakestBroken)})`
     : ` (promised: ${model})`
@@ -86,11 +97,13 @@ const describeInterrupted = (findings: ReportInput): string =>
     ? `${describeTestSubject(findings)} found no violation in the ${pluralize(findings.measures.operations, 'operation')} until then`
     : `${describeTestSubject(findings)} stopped before the first operation`
 
-/** What the vendor promises, in the vendor's words. */
-export const formatPromise = ({ run }: ReportInput): string =>
-  run === undefined
-    ? 'unknown: the history was checked against a model, not a promise'
-    : `${printableLine(run.claim.model, 60)}: ${printableLine(run.claim.says, 300)}`
+/** What the vendor promises, in the vendor's words. Undefined if that promise is not the one that broke. */
+export const formatPromise = (findings: ReportInput): string | undefined => {
+  const { run } = findings
+  if (run === undefined) return 'unknown: the history was checked against a model, not a promise'
+  if (!isClaimAtStake(findings)) return undefined
+  return `${printableLine(run.claim.model, 60)}: ${printableLine(run.claim.says, 300)}`
+}
 
 /** Returns the summaries of the anomalies or, if there are none, each checker's result. */
 export const listFindingSummaries = (findings: ReportInput): readonly string[] => {
@@ -145,92 +158,22 @@ const describeViolation = (findings: ReportInput): string => {
   if (anomaly === undefined) return `${describeTestSubject(findings)} found a violation`
   const system =
     run === undefined ? printableLine(verdict.input, 120) : printableLine(run.system, 60)
-  const { strongest, weakestBroken } = verdict.checkers[anomaly.checker]?.stats ?? {}
-  if (typeof strongest === 'string' && typeof weakestBroken === 'string') {
-    const kept = strongest === 'none' ? 'no consistency level' : strongest
-    return `${system} keeps ${printableLine(kept)} and breaks ${printableLine(weakestBroken)}`
-  }
+  const title = findTitle(findings)
+  if (title !== undefined) return `${system}: ${printableLine(title)}`
   const others = verdict.anomalies.length - 1
   const more = others === 0 ? '' : `, and ${pluralize(others, 'more anomaly', 'more anomalies')}`
-  const misbehaviour = misbehaviours.get(anomaly.type)
-  if (misbehaviour !== undefined)
-    return `${system} ${misbehaviour}: ${printableLine(anomaly.summary)}${more}`
-  const describe = findSubject(anomaly) && getOwnValue(anomalySentences, anomaly.type)
-  const sentence = describe?.(anomaly, findings)
-  return `${system} ${sentence ?? `shows the anomaly ${printableLine(anomaly.type, 60)}`}${more}`
+  const did = findRuleOf(verdict, anomaly)?.headline ?? `shows the anomaly ${anomaly.type}`
+  return `${system} ${printableLine(did, 600)}${more}`
 }
 
-/** The headline's verb for each anomaly that is not about consistency, such as a crash. */
-const misbehaviours: ReadonlyMap<string, string> = new Map([
-  ['assertion', 'broke an assertion'],
-  ['crash', 'crashed'],
-  ['malformed-answer', 'answered garbage'],
-  ['protocol-error', 'broke the protocol'],
-])
-
-/** The nouns that a headline uses for a checker's object and its updates. */
-interface Subject {
-  /** Absent if the checker handles several kinds of objects. */
-  readonly object?: string
-  readonly updates: string
-}
-
-/** The headline's nouns, by checker name. Only these checkers get custom sentences for their common anomalies. */
-const subjects: Readonly<Record<string, Subject>> = {
-  set: { object: 'set', updates: 'adds' },
-  'total-queue': { object: 'queue', updates: 'enqueues' },
-  broadcast: { updates: 'messages' },
-  eventual: { updates: 'updates' },
-  linearizable: { updates: 'updates' },
-}
-
-const findSubject = ({ checker }: FoundAnomaly): Subject | undefined =>
-  Object.hasOwn(subjects, checker) ? subjects[checker] : undefined
-
-/** The object's name by workload, for checkers that handle several kinds of objects. */
-const objects: ReadonlyMap<string, string> = new Map([
-  ['register', 'register'],
-  ['read-write', 'register'],
-  ['lin-kv', 'register'],
-  ['sessions', 'register'],
-  ['objects', 'stored object'],
-  ['removable-set', 'set'],
-])
-
-const anomalySentences: Readonly<
-  Record<string, (anomaly: FoundAnomaly, findings: ReportInput) => string | undefined>
-> = {
-  lost: (anomaly, findings) => describeLoss(anomaly, findings),
-  unexpected: (anomaly, { run }) =>
-    `returned an element${ofObject(anomaly, run)} that cannot have been there`,
-  stale: (anomaly, { run }) => `showed an acknowledged element${ofObject(anomaly, run)} too late`,
-  duplicated: (anomaly, { run }) => `duplicated an element${ofObject(anomaly, run)}`,
-  'stale-read': (anomaly, { run }) => `answered a read${ofObject(anomaly, run)} with a stale value`,
-  nonlinearizable: (anomaly, { run }) =>
-    `is not linearizable: no order explains ${pluralize(anomaly.ops.length, 'operation')}${ofObject(anomaly, run, 'on')}`,
-}
-
-/** Describes how much data was lost. Returns undefined if the checker does not count losses. */
-const describeLoss = (anomaly: FoundAnomaly, { verdict, run }: ReportInput): string | undefined => {
-  const { lost, acknowledged, lostUnacknowledged } = verdict.checkers[anomaly.checker]?.stats ?? {}
-  if (typeof lost !== 'number') return undefined
-  // For registers, `lost` counts the keys whose final value should have been overwritten.
-  if (objects.get(run?.workload ?? '') === 'register')
-    return `lost acknowledged writes to ${pluralize(lost, 'register')}`
-  if (typeof acknowledged !== 'number' || lostUnacknowledged !== undefined)
-    return `lost ${pluralize(lost, 'element')}${ofObject(anomaly, run)}`
-  const all = acknowledged < lost ? '' : ` of ${formatCount(acknowledged)}`
-  return `lost ${formatCount(lost)}${all} acknowledged ${findSubject(anomaly)!.updates}${ofObject(anomaly, run, 'to')}`
-}
-
-/** Returns a phrase such as ` of a register`, or '' if the type of object is unknown, as in a history from another tool. */
-const ofObject = (
-  anomaly: FoundAnomaly,
-  run: RunRecord | undefined,
-  preposition = 'of',
-): string => {
-  const object = run && (findSubject(anomaly)?.object ?? objects.get(run.workload))
-  return object === undefined ? '' : ` ${preposition} a ${object}`
+/** The title of a known bug or a plan, unless the run has found something else. */
+const findTitle = ({ run, verdict: { anomalies } }: ReportInput): string | undefined => {
+  const { text, anomaly } = run?.title ?? {}
+  const types = anomaly?.split(',')
+  const { type, checker } = anomalies[0]!
+  // A crash comes first, and must not hide behind the title of another bug.
+  if (checker.startsWith('run-')) return types?.includes(type) ? text : undefined
+  return types === undefined || anomalies.some((one) => types.includes(one.type)) ? text : undefined
 }
 
 const describeValid = (findings: ReportInput): string => {

@@ -42,7 +42,8 @@ export const buildProof = (
     .flatMap((index) => operationAt(history, index) ?? [])
   const wrong =
     all.find(({ invoke }) => invoke.index === stuck) ??
-    findWrongRead(all) ??
+    // In a proof of silence, the answer is the one operation that was right.
+    (anomaly.type === 'no-progress' ? undefined : findWrongRead(all)) ??
     (BLAMES_LAST.includes(anomaly.type) ? all.at(-1) : undefined)
   // When truncating the proof, always keep the contradicting operation and the last operation (often the final read).
   const chosen = new Set([...new Set([wrong ?? all.at(-1), all.at(-1), ...all])].slice(0, limit))

@@ -171,6 +171,16 @@ const registers: Clients = (...run) => {
   )
 }
 
+const LOST = {
+  checker: 'set',
+  name: 'lost',
+  says: 'every acknowledged element is in the set at the end',
+  source: "Jepsen's set test",
+  situation: 'an acknowledged add',
+  status: 'broken',
+  isOfModel: true,
+} as const
+
 const sampleVerdict = (workload: 'set' | 'register', history: History): VerdictRecord => {
   const gone: number[] = []
   if (workload === 'set') {
@@ -184,6 +194,7 @@ const sampleVerdict = (workload: 'set' | 'register', history: History): VerdictR
   const anomaly: FoundAnomaly = {
     checker: 'set',
     type: 'lost',
+    rule: 'lost',
     summary: `${gone.length - 1} elements were acknowledged but no final read has them`,
     ops: [...gone.slice(0, 8), ...gone.slice(-1)],
   }
@@ -195,6 +206,14 @@ const sampleVerdict = (workload: 'set' | 'register', history: History): VerdictR
     input: '/tmp/run',
     valid: !broken,
     anomalies: broken ? [anomaly] : [],
+    rules: broken
+      ? [
+          {
+            ...LOST,
+            headline: `lost ${gone.length - 1} of ${acknowledged.toLocaleString('en-US')} acknowledged adds to a set`,
+          },
+        ]
+      : [],
     checkers: {
       [workload === 'set' ? 'set' : 'linearizable']: { valid: !broken, stats },
       stats: { valid: true },

@@ -3,6 +3,7 @@
  * one printable line of bounded length, so it cannot move a terminal's cursor or hide or reorder adjacent text. It is not
  * HTML-escaped: pages must insert it as text.
  */
+import { formatCount } from '../../checkers/shared/format.ts'
 
 /** Formats a value as JSON-like text of about `max` characters at most. A truncated string or list shows its full size. */
 export const formatValue = (value: unknown, max = 60): string => {
@@ -19,8 +20,7 @@ export const printableLine = (text: string, max = 500): string =>
 /** Returns the number of leading spaces, up to 40. */
 export const countLeadingSpaces = (text: string): number => /^ {0,40}/.exec(text)![0].length
 
-/** 4021 → `4,021`. */
-export const formatCount = (n: number): string => n.toLocaleString('en-US')
+export { formatCount }
 
 /** `1 fault`, `6 faults`, `no faults`. */
 export const pluralize = (n: number, noun: string, plural = `${noun}s`): string =>

@@ -45,6 +45,7 @@ export const recordCase = (
     says: describeResult(result),
     ...defined({
       proofFaults: report?.proofFaults,
+      rules: result.verdict.rules,
       expected: summary.expected,
       detail,
       run:

@@ -1,5 +1,6 @@
 /** Creates the cases of a configuration entry: one run for each combination of its values. */
 
+import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import {
   parameterNames,
@@ -78,7 +79,7 @@ const nameCase = (request: RunRequest, entry: MatrixEntry, run: RunRecord): stri
     system,
     entry.workload === undefined ? '' : workload,
     planFile ?? template ?? (faults.join(',') || 'no faults'),
-    entry.nodes === undefined ? '' : `${nodes} nodes`,
+    entry.nodes === undefined ? '' : pluralize(Number(nodes), 'node'),
     ...listed,
     // For a secret, show the run's `{env:NAME}` reference and not the value.
     ...Object.entries(entry.options ?? {}).map(

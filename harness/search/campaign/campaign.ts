@@ -3,6 +3,7 @@
  * failed in earlier sessions. Then it gets new runs from the chooser of hunts (`../hunt/choosers.ts`), and between them it
  * repeats its findings, to measure how often they occur and to notice when they are fixed (`findings.ts`).
  */
+
 import {
   CAMPAIGN_FILE,
   type CampaignFinding,
@@ -10,6 +11,7 @@ import {
 } from '../../../results/campaign.ts'
 import { defined } from '../../../results/defined.ts'
 import type { Reason } from '../../../results/outcome.ts'
+import { describeRuleCoverage } from '../../../results/report/rules.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { writeAtomically } from '../../../results/store.ts'
 import type { Catalog } from '../../base/catalog.ts'
@@ -119,6 +121,11 @@ export class Campaign {
   /** Summarizes this session's progress in one line. */
   describeSession(): string {
     return describeProgress(this.options.record, this.earlier)
+  }
+
+  /** Says which rules the runs of this session have not tested. */
+  describeRules(): readonly string[] {
+    return describeRuleCoverage(this.search.tally.rules)
   }
 
   private chooseNewRuns(): RunChooser {

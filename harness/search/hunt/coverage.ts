@@ -1,6 +1,9 @@
 /** What the runs of a hunt have covered: workloads, faults and situations. */
+
 import { type Outcome, outcomes } from '../../../results/outcome.ts'
+import { describeRuleCoverage } from '../../../results/report/rules.ts'
 import { pluralize, printableLine } from '../../../results/report/text.ts'
+import type { JudgedRule } from '../../../results/rules.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import type { Activity } from '../../judge/activity.ts'
@@ -24,6 +27,8 @@ export class Coverage {
   readonly situations = new Set<string>()
   /** The number of runs that reached each assertion that the system has declared. */
   readonly assertions = new Map<string, number>()
+  /** The rules of all runs, merged. */
+  rules: readonly JudgedRule[] = []
   /** The number of the last run that reached a new situation. */
   lastNew = 0
   /** The time until the end of the last run, ms. */
@@ -93,8 +98,9 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
     ...(pairs.length === 0
       ? []
       : [`overlapping faults: ${formatCounts(pairs.slice(0, PAIRS))}${more}`]),
-    `situations: ${situations.size} (combinations of ${kinds.size} ${isSimulated ? 'message types' : 'outcomes'} and the active faults); ` +
-      `last new one in run ${lastNew} of ${runs.length}`,
+    `situations: ${situations.size} (combinations of ${pluralize(kinds.size, isSimulated ? 'message type' : 'outcome')} ` +
+      `and the active faults); last new one in run ${lastNew} of ${runs.length}`,
+    ...describeRuleCoverage(coverage.rules),
     ...describeAssertions(coverage),
   ]
 }
@@ -127,7 +133,13 @@ const formatCounts = (counts: readonly (readonly [string, number])[]): string =>
   counts.map(([name, times]) => `${name} ${times}`).join(', ')
 
 /** Builds the `coverage` field of a hunt's `--json` output. */
-export const coverageToJson = ({ runs, situations, assertions, lastNew }: Coverage): object => {
+export const coverageToJson = ({
+  runs,
+  situations,
+  assertions,
+  rules,
+  lastNew,
+}: Coverage): object => {
   const messages: Record<string, Set<string>> = {}
   for (const situation of situations) {
     messages[parseMessageKind(situation)] ??= new Set()
@@ -137,6 +149,7 @@ export const coverageToJson = ({ runs, situations, assertions, lastNew }: Covera
   return {
     situations: situations.size,
     lastNew,
+    rules,
     assertions: Object.fromEntries(assertions),
     faults: Object.fromEntries(sumCounts(runs.map((run) => run.faults))),
     together: Object.fromEntries(sumCounts(runs.map((run) => run.together))),

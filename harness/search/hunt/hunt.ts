@@ -31,6 +31,7 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
     next: () => chooser.next(),
     learn: (run, result) => {
       coverage.add(run, result, search.tookMs)
+      coverage.rules = search.tally.rules
       const found = findViolation(result)
       if (found && found.run.seed < (violation?.run.seed ?? Infinity)) violation = found
       if (result.verdict.outcome === 'violation' && until === 'violation') search.stop()

@@ -3,6 +3,7 @@
  * in full, with its logs. For the others only the history was saved, so the plan is rebuilt from the command in the README
  * next to them.
  */
+
 import { join } from 'node:path'
 import { type Checker, unlimited } from '../../../checkers/core/checker.ts'
 import type { History } from '../../../checkers/core/history/history.ts'
@@ -12,6 +13,7 @@ import { explainViolation } from '../../../harness/judge/explanation.ts'
 import { scanLogFolder } from '../../../harness/judge/node-logs.ts'
 import { planWorkload } from '../../../harness/judge/plan-workload.ts'
 import { makeVerdictRecord, withNotes } from '../../../harness/judge/record.ts'
+import { judgeRules } from '../../../harness/judge/rules.ts'
 import { planRun } from '../../../harness/run/plan.ts'
 import type { RunRequest } from '../../../harness/run/request.ts'
 import { readHistory } from '../../formats/read.ts'
@@ -98,7 +100,8 @@ const judged = async (
   const { 'run-recovery': _, ...own } = planWorkload(run, workload!).checkers
   const checkers: Readonly<Record<string, Checker>> = { ...own, availability: availabilityChecker }
   const verdicts = Object.entries(checkers).map(
-    ([name, check]) => [name, check(history, unlimited)] as const,
+    ([name, check]) =>
+      [name, judgeRules(check.rules ?? [], check(history, unlimited), history)] as const,
   )
   const verdict = withNotes(
     makeVerdictRecord(`results/runs/${run.id}`, Object.fromEntries(verdicts)),

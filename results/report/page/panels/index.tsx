@@ -15,6 +15,8 @@ import { Verdict } from './verdict.tsx'
 
 const hasStarted: Panel['shows'] = ({ page }) => !page.neverStarted
 
+const RULE_HEADS = ['result', 'rule', 'tested by', 'times', 'source']
+
 export const panels: readonly Panel[] = [
   { id: 'verdict', Panel: Verdict },
   { id: 'proof', title: 'Proof', Panel: Proofs, shows: ({ page }) => page.proofs.length > 0 },
@@ -43,6 +45,12 @@ export const panels: readonly Panel[] = [
     title: 'Elements',
     Panel: ElementTimelines,
     shows: ({ page }) => page.fates !== undefined,
+  },
+  {
+    id: 'rules',
+    title: 'Rules',
+    Panel: ({ data }) => <Table heads={RULE_HEADS} rows={data.page.rules} />,
+    shows: ({ page }) => page.rules.length > 0,
   },
   { id: 'errors', title: 'Errors', Panel: Errors, shows: hasStarted },
   { id: 'faults', title: 'Faults', Panel: Faults, shows: hasStarted },

@@ -62,7 +62,7 @@ describe('the report of a Redis run that lost acknowledged writes', () => {
 
   test('leads with the loss, its proof, the active faults and the repeat command', async () => {
     expect(await page.textContent('h1')).toContain('lost 615 of 833 acknowledged adds')
-    expect(await texts('#verdict .claims dt')).toEqual(['Promised'])
+    expect(await texts('#verdict .claims dt')).toEqual(['Promised', 'Broken rule'])
     expect(await count('#verdict svg.drawing .bar')).toBe(2)
     expect(await count('#verdict svg.drawing .contradicts .cross')).toBe(1)
     expect(await page.textContent('#verdict .evidence figcaption')).toContain(
@@ -156,6 +156,7 @@ describe('the report of a non-linearizable Redis run', () => {
   test('lists the satisfied and violated levels, with a proof for each violated one', async () => {
     expect(await texts('#verdict .claims dd')).toEqual([
       expect.stringContaining('linearizable'),
+      expect.stringContaining('a read does not return a value that was overwritten'),
       'no level',
       'consistent-prefix, monotonic-reads, read-your-writes',
     ])

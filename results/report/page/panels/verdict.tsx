@@ -22,6 +22,8 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
     proof !== undefined && page.found.length === 1 && headline.sentence.includes(proof.summary)
   const claims = [
     { name: 'Promised', text: page.promised },
+    { name: 'Broken rule', text: listIfAny(page.brokenRules) },
+    { name: 'Not tested', text: listIfAny(page.untestedRules) },
     { name: 'Keeps', text: standing.kept },
     { name: 'Breaks', text: standing.broken },
     { name: 'Open', text: standing.open },
@@ -83,6 +85,9 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
     </header>
   )
 }
+
+const listIfAny = (texts: readonly string[]) =>
+  texts.length === 0 ? undefined : <LineList texts={texts} />
 
 type Page = PanelProps['data']['page']
 

@@ -1,0 +1,72 @@
+/** Sums up rules over several checkers or runs, and puts them into words. All reports use these lines. */
+import type { JudgedRule } from '../rules.ts'
+import type { FoundAnomaly, VerdictRecord } from '../run.ts'
+import { formatCount, printableLine } from './text.ts'
+
+/** A rule that one checker or run has tested counts as tested. A run that ended early must not hide that the others missed it. */
+const PRECEDENCE: readonly JudgedRule['status'][] = ['broken', 'held', 'not-tested', 'undecided']
+
+/**
+ * Merges the entries with the same sentence, such as those of each channel of a broadcast, or of each run of a hunt. It keeps the
+ * highest count.
+ */
+export const mergeRules = (rules: Iterable<JudgedRule>): readonly JudgedRule[] => {
+  const merged = new Map<string, JudgedRule>()
+  for (const rule of rules) {
+    const known = merged.get(rule.says)
+    const order = known && PRECEDENCE.indexOf(rule.status) - PRECEDENCE.indexOf(known.status)
+    if (known === undefined || order! < 0) merged.set(rule.says, rule)
+    else if (order === 0 && (rule.tested ?? 0) > (known.tested ?? 0)) merged.set(rule.says, rule)
+  }
+  return [...merged.values()]
+}
+
+/** The rule that an anomaly breaks. Undefined if its checker declares no rules, or the verdict is from an older version. */
+export const findRuleOf = (
+  { rules }: Pick<VerdictRecord, 'rules'>,
+  anomaly: FoundAnomaly | undefined,
+): JudgedRule | undefined =>
+  rules?.find(({ checker, name }) => checker === anomaly?.checker && name === anomaly.rule)
+
+/** The status of a rule in words. */
+export const ruleLabels = {
+  broken: 'broken',
+  held: 'held',
+  undecided: 'undecided',
+  'not-tested': 'not tested',
+} as const
+
+/** The sentence of a rule, with its source if it is broken, and otherwise with what has tested it or would have. */
+export const describeRule = ({
+  says,
+  source,
+  situation,
+  tested = 0,
+  status,
+}: JudgedRule): string => {
+  const detail = {
+    broken: ` (${source})`,
+    held: ` (${formatCount(tested)}×)`,
+    undecided: '',
+    'not-tested': ` (needs ${situation})`,
+  }[status]
+  return printableLine(says + detail, 400)
+}
+
+/** Describes the rules with one status. */
+export const listRuleTexts = (
+  rules: readonly JudgedRule[] = [],
+  status: JudgedRule['status'],
+): readonly string[] =>
+  mergeRules(rules).flatMap((rule) => (rule.status === status ? [describeRule(rule)] : []))
+
+/** Says how many rules several runs have tested, and names the others. Empty if no run had rules. */
+export const describeRuleCoverage = (rules: Iterable<JudgedRule>): readonly string[] => {
+  const merged = mergeRules(rules)
+  const missed = listRuleTexts(merged, 'not-tested')
+  if (merged.length === 0) return []
+  return [
+    `rules: ${merged.length - missed.length} of ${merged.length} tested`,
+    ...missed.map((text) => `  never tested: ${text}`),
+  ]
+}
