@@ -63,10 +63,11 @@ export default defineSystem({
   },
   claims({ reads }) {
     return {
-      register:
-        reads === 'direct'
-          ? { model: 'linearizable-writes', says: `${writes}; ${direct}` }
-          : { model: 'linearizable', says: `${writes}; ${atLeader}` },
+      // NATS promises linearizability only for writes, wherever a client reads.
+      register: {
+        model: 'linearizable-writes',
+        says: `${writes}; ${reads === 'direct' ? direct : atLeader}`,
+      },
       set: {
         model: 'eventual',
         says: `${writes}; a set is read by a consumer, of which it says nothing`,
