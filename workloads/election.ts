@@ -5,7 +5,9 @@
  * report its leader.
  */
 
+import { withRules } from '../checkers/core/rule.ts'
 import { electionSafetyChecker } from '../checkers/data-types/election-safety.ts'
+import { electionRules } from '../checkers/rules/invariants.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import { defineChecker, makeVerdict } from '../checkers/shared/define-checker.ts'
 import { type Anomaly, type Checker, defineWorkload, type ElectionCall } from '../harness/index.ts'
@@ -54,22 +56,25 @@ const findDisagreement = (answers: readonly Answer[]): readonly Answer[] => {
 
 /** Compares the last answer that each client got. */
 const createAgreementChecker = (settleMs: number): Checker<ElectionCall> =>
-  defineChecker('leader-agreement', (history) => {
-    const all = listFinalReads(
-      history as Parameters<Checker<ElectionCall>>[0],
-      () => true,
-      settleMs,
-    )
-    const last = [...new Map(all.map((one) => [one.invoke.process, one])).values()]
-    const proof = findDisagreement(last.filter(({ isSettled }) => isSettled))
-    const reason = 'the nodes agree on no leader, but not all answered after the settling time'
-    return makeVerdict(
-      [proof.length > 0 ? describe(proof, settleMs) : undefined],
-      [findDisagreement(last).length > 0 ? reason : undefined],
-      {},
-      undefined,
-    )
-  })
+  withRules(
+    [electionRules['no-agreed-leader']],
+    defineChecker('leader-agreement', (history) => {
+      const all = listFinalReads(
+        history as Parameters<Checker<ElectionCall>>[0],
+        () => true,
+        settleMs,
+      )
+      const last = [...new Map(all.map((one) => [one.invoke.process, one])).values()]
+      const proof = findDisagreement(last.filter(({ isSettled }) => isSettled))
+      const reason = 'the nodes agree on no leader, but not all answered after the settling time'
+      return makeVerdict(
+        [proof.length > 0 ? describe(proof, settleMs) : undefined],
+        [findDisagreement(last).length > 0 ? reason : undefined],
+        { answers: all.length },
+        undefined,
+      )
+    }),
+  )
 
 const describe = (proof: readonly Answer[], settleMs: number): Anomaly => {
   const answers = proof.map(

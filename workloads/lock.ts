@@ -1,21 +1,33 @@
 /**
  * Locks with a lease: each thread acquires a lock, works for a while and releases it, and retries shortly if the lock is
- * taken. With `stall-ms`, some holders stall while they hold the lock, as in a long garbage collection or a suspended
+ * taken. Some holders stall beyond the end of their lease (`stall-ms`), as in a long garbage collection or a suspended
  * virtual machine, and continue without noticing (Kleppmann, "How to do distributed locking", 2016). `lease=ignored` models
  * such applications; `lease=obeyed` models applications that check the lease before every step.
+ *
+ * At the end, the holder of each lock dies without a release, and another client must get the lock.
  */
 
 import { createLockSafetyChecker } from '../checkers/data-types/lock-safety/index.ts'
+import { findExpiryLimitMs } from '../checkers/data-types/lock-safety/takeovers.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
 import {
   type Checker,
   type Client,
+  type Context,
   DefiniteError,
   defineWorkload,
   type Generator,
+  type Key,
   type LockCall,
 } from '../harness/index.ts'
-import { eachThread, milliseconds } from '../harness/run/generators/index.ts'
+import {
+  done,
+  eachThread,
+  milliseconds,
+  once,
+  phases,
+  sequence,
+} from '../harness/run/generators/index.ts'
 import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 
 /**
@@ -64,7 +76,8 @@ export default defineWorkload({
       unit: 'ms',
       min: 0,
       max: 600_000,
-      default: 0,
+      default: 2000,
+      drawn: [0, 2000],
     },
     'stall-every': {
       type: 'integer',
@@ -89,7 +102,14 @@ export default defineWorkload({
       stallMs: options['stall-ms'],
       stallEvery: options['stall-every'],
     }
+    const holders = new Map<number, Key>()
     return {
+      observe: ({ type, f, process, key }) => {
+        if (f === 'release') holders.delete(process as number)
+        else if (type === 'ok') holders.set(process as number, key!)
+      },
+      keepsClients: true,
+      final: planTakeovers(holders, options.locks, ttlMs),
       generator: eachThread(acquireAndRelease(holderOptions, { at: 'free', from: 0, held: 0 })),
       guard: holdAtMostOneLock,
       checkers: {
@@ -105,7 +125,7 @@ export default defineWorkload({
 
 /**
  * Wraps a client so that it holds at most one lock and releases only that lock. Other calls fail without being sent, so the
- * client of each system need not handle them.
+ * client of each system need not handle them. It also lets a holder die.
  */
 const holdAtMostOneLock = (client: Client<LockCall>): Client<LockCall> => {
   let held: Pick<LockCall, 'key'> | undefined
@@ -115,7 +135,12 @@ const holdAtMostOneLock = (client: Client<LockCall>): Client<LockCall> => {
       isSent = false
       if (held !== undefined && (call.f === 'acquire' || call.key !== held.key))
         throw new DefiniteError(`not sent: this client holds lock ${held.key}`)
+      if (held === undefined && call.f === 'release')
+        throw new DefiniteError('not sent: this client holds no lock')
       held = undefined
+      // After an error, the run closes the client, which ends its session and its renewals.
+      if (call.f === 'release' && call.value !== null)
+        throw new Error('the holder dies on purpose, without a release')
       isSent = true
       const answer = await client.invoke(call, signal)
       if (call.f === 'acquire') held = call
@@ -184,5 +209,68 @@ const acquireAndRelease = (holderOptions: HolderOptions, state: State): Generato
       from: context.time + milliseconds(workMs),
       held: held + 1,
     })
+  },
+})
+
+/** The final calls try this many locks. Each must wait for a lease, and clients may be expensive. */
+const MAX_TAKEOVERS = 10
+const MAX_AWAITED_LEASE_MS = 15_000
+const TAKEOVER_RETRY_MS = 250
+
+/**
+ * Lets the holders of the main phase release their locks. Then one thread for each lock acquires it, dies, and acquires it again.
+ * @param holders the lock that each process holds; it changes while the run goes on
+ */
+const planTakeovers = (holders: ReadonlyMap<number, Key>, locks: number, ttlMs: number) => {
+  const forThisThread = (
+    make: (key: number, thread: number, context: Context) => Generator<LockCall>,
+  ) =>
+    eachThread<LockCall>({
+      step: (context) =>
+        make(context.threads[0]! % locks, context.threads[0]!, context).step(context),
+      update() {
+        return this
+      },
+    })
+  const release = forThisThread((key, thread, { threadOf }) =>
+    [...holders.keys()].some((process) => threadOf(process) === thread)
+      ? once({ f: 'release', key, value: null })
+      : done,
+  )
+  const takeOver = forThisThread((key, thread) => {
+    if (thread >= Math.min(locks, MAX_TAKEOVERS) || ttlMs > MAX_AWAITED_LEASE_MS) return done
+    const acquireAnd = (next: Generator<LockCall>) =>
+      acquireWithin({ f: 'acquire', key, value: { ttlMs } }, next)
+    const end = (value: { readonly dies: true } | null) =>
+      once<LockCall>({ f: 'release', key, value })
+    return acquireAnd(sequence(end({ dies: true }), acquireAnd(end(null))))
+  })
+  return phases(release, takeOver)
+}
+
+/** Repeats an acquire until it succeeds, and goes on with `next`. Gives up after twice the time that the checker allows. */
+const acquireWithin = (
+  call: LockCall & { readonly f: 'acquire' },
+  next: Generator<LockCall>,
+  at = 0,
+  until?: number,
+): Generator<LockCall> => ({
+  step({ free: [thread], time }) {
+    const end = until ?? time + milliseconds(2 * findExpiryLimitMs(call.value.ttlMs))
+    if (thread === undefined) return { kind: 'pending', next: this }
+    if (time >= end) return { kind: 'done' }
+    return {
+      kind: 'call',
+      call,
+      at: Math.max(at, time),
+      thread,
+      next: acquireWithin(call, next, at, end),
+    }
+  },
+  update({ time }, { type, f }) {
+    if (type === 'invoke' || f !== 'acquire') return this
+    return type === 'ok'
+      ? next
+      : acquireWithin(call, next, time + milliseconds(TAKEOVER_RETRY_MS), until)
   },
 })

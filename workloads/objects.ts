@@ -1,7 +1,8 @@
 /**
  * Reads, writes and deletes of independent objects. Written values are unique, so each read identifies its write. If the
  * system promises linearizability, some writes are conditional: they expect the value that was last seen for the key, or that
- * the object does not exist. Read-after-write consistency says nothing about conditions, so that level sends none.
+ * the object does not exist. Others expect what was seen before that, which a correct store must refuse.
+ * Read-after-write consistency says nothing about conditions, so that level sends none.
  */
 
 import type { Model } from '../checkers/core/model.ts'
@@ -17,6 +18,9 @@ import { promiseLevelsByWorkload } from './shared/promise-table.ts'
 type Kind = ObjectCall['f'] | 'delete-if'
 
 const deleteKinds = { none: [], plain: ['delete'], conditional: ['delete', 'delete-if'] } as const
+
+/** One in this many conditions expects an old value. */
+const CALLS_PER_OLD_CONDITION = 4
 
 export default defineWorkload({
   summary: 'objects with read, write, delete and conditional writes',
@@ -50,7 +54,13 @@ export default defineWorkload({
       generator: perKey<ObjectCall>(options['threads-per-key'], (key) =>
         limit(
           options['ops-per-key'],
-          object({ kinds, stream: stream(random.fork(`key ${key}`).seed), value: 1, seen: null }),
+          object({
+            kinds,
+            stream: stream(random.fork(`key ${key}`).seed),
+            value: 1,
+            seen: null,
+            seenBefore: null,
+          }),
         ),
       ),
       final: (keys) => readKeys<ObjectCall>(listReadCalls(keys)),
@@ -74,6 +84,8 @@ interface State {
   readonly value: number
   /** The value that the latest answer showed; null if the object did not exist. */
   readonly seen: number | null
+  /** The value that answers showed before that one. */
+  readonly seenBefore: number | null
 }
 
 /** Generates the calls for one key. */
@@ -81,26 +93,29 @@ const object = (state: State): Generator<ObjectCall> => ({
   step(context) {
     const thread = context.free[0]
     if (thread === undefined) return { kind: 'pending', next: this }
-    const [at, rest] = state.stream.int(0, state.kinds.length - 1)
-    const call = makeCall(state.kinds[at]!, state)
+    const [at, afterKind] = state.stream.int(0, state.kinds.length - 1)
+    const [condition, rest] = afterKind.int(1, CALLS_PER_OLD_CONDITION)
+    const expected = condition === 1 ? state.seenBefore : state.seen
+    const call = makeCall(state.kinds[at]!, state.value, expected)
     const next = object({ ...state, stream: rest, value: state.value + 1 })
     return { kind: 'call', call, at: context.time, thread, next }
   },
   update(_, event) {
     if (event.type !== 'ok' && (event.type !== 'fail' || event.f !== 'cas')) return this
     const seen = event.f === 'cas' ? event.value[event.type === 'ok' ? 1 : 2] : event.value
-    return seen === undefined ? this : object({ ...state, seen })
+    if (seen === undefined || seen === state.seen) return this
+    return object({ ...state, seen, seenBefore: state.seen })
   },
 })
 
-const makeCall = (kind: Kind, { value, seen }: State): ObjectCall => {
+const makeCall = (kind: Kind, value: number, expected: number | null): ObjectCall => {
   switch (kind) {
     case 'write':
       return { f: 'write', value }
     case 'cas':
-      return { f: 'cas', value: [seen, value] }
+      return { f: 'cas', value: [expected, value] }
     case 'delete-if':
-      return { f: 'cas', value: [seen, seen === null ? value : null] }
+      return { f: 'cas', value: [expected, expected === null ? value : null] }
     default:
       return { f: kind, value: null }
   }

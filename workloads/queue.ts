@@ -1,11 +1,15 @@
 /**
- * Clients enqueue unique elements and dequeue at about the same rate, so that the queue stays short but is rarely empty.
+ * Clients enqueue unique elements and dequeue at about the same rate, so that the queue stays short. From time to time they
+ * keep it nearly empty, so that a dequeue races with the enqueue of its element. A linearizable queue must also keep their order.
  * After healing, all threads drain the queue, and wait for late messages if the promise allows them. Every acknowledged
  * element must have been dequeued by then.
  */
 
+import type { Model } from '../checkers/core/model.ts'
 import { createTotalQueueChecker } from '../checkers/data-types/total-queue/index.ts'
+import queue from '../checkers/models/queue.ts'
 import { createStatsChecker } from '../checkers/run/stats.ts'
+import { linearizable } from '../checkers/strong-consistency/linearizable/index.ts'
 import { defineWorkload, type Generator, type QueueCall } from '../harness/index.ts'
 import {
   done,
@@ -59,6 +63,7 @@ export default defineWorkload({
         backlog: options.backlog,
         nextElement: 0,
         size: 0,
+        calls: 0,
       }),
       observe: ({ type, f, value }) => {
         if (type === 'ok' && f === 'enqueue') acknowledged.add(value)
@@ -72,6 +77,7 @@ export default defineWorkload({
         'total-queue': createTotalQueueChecker({
           delivery: level === 'at-least-once' ? level : 'exactly-once',
         }),
+        ...(level === 'linearizable' && { linearizable: linearizable(queue as Model) }),
         stats: createStatsChecker({ needs: ['enqueue', 'dequeue'] }),
       },
     }
@@ -85,19 +91,30 @@ interface State {
   readonly nextElement: number
   /** The estimated queue length: acknowledged enqueues minus successful dequeues. */
   readonly size: number
+  readonly calls: number
 }
+
+/** After three periods with a backlog, the queue is nearly empty for one. A period has this many calls per element of the backlog. */
+const CALLS_PER_PERIOD = 4
+const PERIODS = 4
 
 /** Mixes enqueues and dequeues. The longer the queue, the likelier a dequeue, which keeps its length near `backlog`. */
 const enqueueAndDequeue = (state: State): Generator<QueueCall> => ({
   step(context) {
     const thread = context.free[0]
     if (thread === undefined) return { kind: 'pending', next: this }
-    const [threshold, randomStream] = state.randomStream.int(1, 2 * state.backlog)
+    const { backlog, calls } = state
+    const isNearlyEmpty = Math.floor(calls / (CALLS_PER_PERIOD * backlog)) % PERIODS === PERIODS - 1
+    // With a threshold of 0, a client also dequeues from a queue that it expects to be empty.
+    const [threshold, randomStream] = isNearlyEmpty
+      ? state.randomStream.int(0, 1)
+      : state.randomStream.int(1, 2 * backlog)
     const shouldDequeue = threshold <= state.size
     const call: QueueCall = shouldDequeue ? dequeue : { f: 'enqueue', value: state.nextElement }
     const next = enqueueAndDequeue({
       ...state,
       randomStream,
+      calls: calls + 1,
       nextElement: state.nextElement + (shouldDequeue ? 0 : 1),
     })
     return { kind: 'call', call, at: context.time, thread, next }

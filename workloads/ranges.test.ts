@@ -29,8 +29,9 @@ test.each(extremes)(
       planRun({ ...request, backend: 'sim' }, catalog),
     )
     expect(listErrorReasons(simulated.verdict)).toEqual([])
-    // Expect no violation, except from `files` with `stale-ms`: at 0, that workload demands more than the file system
-    // promises.
-    if (workload !== 'files' || name !== 'stale-ms') expect(proofs).toEqual([])
+    // Without time for replicas to catch up, these two workloads demand more than their systems promise.
+    const isTooStrict =
+      ['files stale-ms', 'sessions grace-ms'].includes(`${workload} ${name}`) && value === 0
+    if (!isTooStrict) expect(proofs).toEqual([])
   },
 )

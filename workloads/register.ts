@@ -1,7 +1,8 @@
 /**
  * Reads, writes and compare-and-sets on independent registers, checked at the promised level. Written values are unique by
- * default, so each read identifies its write and checking takes nearly linear time. A compare-and-set expects the last value
- * seen for its key; otherwise it would rarely succeed. A failed compare-and-set that reports the actual value counts as a
+ * default, so each read identifies its write and checking takes nearly linear time. Most compare-and-sets expect the last value
+ * seen for their key, so that they succeed. The others expect the value before it, which a correct system must refuse.
+ * A failed compare-and-set that reports the actual value counts as a
  * read. At the end, every key is read at every node.
  */
 
@@ -24,6 +25,9 @@ import { planFinalReads, selectRegisterCheckers } from './shared/registers.ts'
 
 /** The number of distinct values with `--option values=few`. */
 const DISTINCT_VALUES = 5
+/** One in this many compare-and-sets expects an old value. */
+const CALLS_PER_OLD_CONDITION = 4
+
 /** A hunt uses few values in one of this many runs. */
 const RUNS_PER_FEW_VALUES = 8
 
@@ -68,11 +72,10 @@ export const registerOptions = {
   },
 } as const
 
-/** Plans the register workload. @param firstCalls the types of the first calls on key 0; all other calls are random */
-export const planRegisters = (
-  { random, options, level }: Context,
-  firstCalls: State['firstCalls'] = [],
-): Plan<RegisterCall> => {
+/** A run starts with one call of each kind. A short run would often miss one, especially at Maelstrom's 5 operations a second. */
+const FIRST_CALLS = ['write', 'cas', 'read', 'old-cas'] as const
+
+const planRegisters = ({ random, options, level }: Context): Plan<RegisterCall> => {
   const unique = options.values !== 'few'
   const milliseconds = options['stale-ms']
   const generator = perKey<RegisterCall>(options['threads-per-key'], (key) =>
@@ -84,7 +87,8 @@ export const planRegisters = (
         unique,
         nextValue: 1,
         seen: 0,
-        firstCalls: key === 0 ? firstCalls : [],
+        seenBefore: 0,
+        firstCalls: key === 0 ? FIRST_CALLS : [],
       }),
     ),
   )
@@ -125,8 +129,10 @@ interface State {
   readonly nextValue: number
   /** The last value observed in the register. */
   readonly seen: number
+  /** The value observed before that one. Nobody writes 0 if values are unique. */
+  readonly seenBefore: number
   /** The types of the calls to make first. Once this list is empty, calls are random. */
-  readonly firstCalls: readonly RegisterCall['f'][]
+  readonly firstCalls: readonly (RegisterCall['f'] | 'old-cas')[]
 }
 
 /** Generates the calls for one key. Writes and compare-and-sets are equally likely. */
@@ -136,23 +142,26 @@ const register = (state: State): Generator<RegisterCall> => ({
     if (thread === undefined) return { kind: 'pending', next: this }
     const readWeight = 2 * state.reads
     const [kind, afterKind] = state.stream.int(0, readWeight + 1)
-    const [reusedValue, rest] = afterKind.int(0, DISTINCT_VALUES - 1)
+    const [reusedValue, afterValue] = afterKind.int(0, DISTINCT_VALUES - 1)
+    const [condition, rest] = afterValue.int(1, CALLS_PER_OLD_CONDITION)
+    const cas = condition === 1 ? 'old-cas' : 'cas'
     const to = state.unique ? state.nextValue : reusedValue
-    const randomKind = kind < readWeight ? 'read' : kind === readWeight ? 'write' : 'cas'
+    const randomKind = kind < readWeight ? 'read' : kind === readWeight ? 'write' : cas
     const [f = randomKind, ...firstCalls] = state.firstCalls
     const call: RegisterCall =
       f === 'read'
         ? { f, value: null }
         : f === 'write'
           ? { f, value: to }
-          : { f, value: [state.seen, to] }
+          : { f: 'cas', value: [f === 'cas' ? state.seen : state.seenBefore, to] }
     const nextValue = call.f === 'read' ? state.nextValue : state.nextValue + 1
     const next = register({ ...state, stream: rest, nextValue, firstCalls })
     return { kind: 'call', call, at: context.time, thread, next }
   },
   update(_, event) {
     const seen = event.error === undefined ? findObservedValue(event) : undefined
-    return seen === undefined || seen === null ? this : register({ ...state, seen })
+    if (seen === undefined || seen === null || seen === state.seen) return this
+    return register({ ...state, seen, seenBefore: state.seen })
   },
 })
 

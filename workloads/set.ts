@@ -29,7 +29,7 @@ export default defineWorkload({
     },
     'settle-ms': settleTimeOption,
   },
-  plan({ options, level }) {
+  plan({ options, level, claimed }) {
     const period = options['adds-per-read'] + 1
     const generator = iterate<readonly [turn: number, element: number], SetCall>(
       [1, 0],
@@ -42,7 +42,7 @@ export default defineWorkload({
       generator,
       ...planFinalReads(level, options['settle-ms']),
       checkers: {
-        set: selectSetChecker(level),
+        set: selectSetChecker(level, claimed),
         stats: createStatsChecker({ needs: ['add', 'read'] }),
       },
     }

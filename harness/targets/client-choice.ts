@@ -53,7 +53,10 @@ export const chooseClient = (
     ),
     claims: (values) =>
       Object.fromEntries(
-        clients.map(([type]) => [type, protocol.claims?.(values)[type as DataType] ?? assumed]),
+        clients.map(([type]) => [
+          type,
+          protocol.claims?.(values)[type as DataType] ?? assumeClaim(type),
+        ]),
       ),
     ...(setUp && {
       setUp: (request, signal) =>
@@ -74,7 +77,8 @@ export const chooseClient = (
   return { protocol, client, argument, describeSystem }
 }
 
-const assumed: Claim = {
-  model: 'linearizable',
+/** A linearizable queue must keep the order of its elements, which few queues with several consumers promise. */
+const assumeClaim = (type: string): Claim => ({
+  model: type === 'queue' ? 'exactly-once' : 'linearizable',
   says: 'assumed by schism; set the guarantee with --promise',
-}
+})

@@ -1,5 +1,8 @@
 /** Maelstrom's echo workload: a node must reply with the payload of the request. */
+
 import { z } from 'zod'
+import { type Rule, withRules } from '../../checkers/core/rule.ts'
+import { successes } from '../../checkers/rules/situations.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { defineChecker, makeVerdict } from '../../checkers/shared/define-checker.ts'
 import { iterate } from '../../harness/run/generators/index.ts'
@@ -13,17 +16,28 @@ import {
 
 const replySchema = z.object({ echo: requiredValueSchema })
 
-const echo = defineChecker('echo', (history) => {
-  const wrong = [...history.operations()].find(
-    ({ invoke, completion, outcome }) => outcome === 'ok' && completion!.value !== invoke.value,
-  )
-  const anomaly = wrong && {
-    type: 'wrong-echo',
-    summary: `${wrong.invoke.node} answered "${wrong.invoke.value}" with ${JSON.stringify(wrong.completion!.value)}`,
-    ops: [wrong.invoke.index],
-  }
-  return makeVerdict([anomaly], [], {}, undefined)
-})
+const rule: Rule = {
+  name: 'wrong-echo',
+  says: 'the answer has the payload of the request',
+  broken: 'answered with another payload than it was sent',
+  source: "Maelstrom's echo workload",
+  situation: successes,
+}
+
+const echo = withRules(
+  [rule],
+  defineChecker('echo', (history) => {
+    const wrong = [...history.operations()].find(
+      ({ invoke, completion, outcome }) => outcome === 'ok' && completion!.value !== invoke.value,
+    )
+    const anomaly = wrong && {
+      type: 'wrong-echo',
+      summary: `${wrong.invoke.node} answered "${wrong.invoke.value}" with ${JSON.stringify(wrong.completion!.value)}`,
+      ops: [wrong.invoke.index],
+    }
+    return makeVerdict([anomaly], [], {}, undefined)
+  }),
+)
 
 export default defineProgramWorkload({
   summary: 'does a node answer with what it was sent?',

@@ -54,7 +54,7 @@ export default defineProgramWorkload<
   safe: ['read'],
   promises: promiseLevelsByWorkload.set,
   options: settleOptions,
-  plan({ random, options, level }) {
+  plan({ random, options, level, claimed }) {
     const withinMs = options['read-early'] ? options['settle-ms'] : 0
     const { observe, final } = planFinalReads(level, withinMs)
     return {
@@ -68,7 +68,7 @@ export default defineProgramWorkload<
         timeLimit(milliseconds(withinMs) + FINAL_READ_RETRY_NS, final),
       ),
       checkers: {
-        set: unknownUnlessSettled(selectSetChecker(level)),
+        set: unknownUnlessSettled(selectSetChecker(level, claimed)),
         stats: createStatsChecker({ needs: ['add', 'read'] }),
       },
     }

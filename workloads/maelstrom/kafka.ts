@@ -2,9 +2,12 @@
  * Maelstrom's kafka workload: many short logs, checked by the `log` checker. As in Maelstrom, a client commits the offsets
  * that it has polled and fetches the committed offsets at each assignment, but it chooses its own position.
  */
+
 import { z } from 'zod'
 import type { Operation } from '../../checkers/core/history/history.ts'
+import { onlyIfBroken, withRules } from '../../checkers/core/rule.ts'
 import { logChecker } from '../../checkers/data-types/log/index.ts'
+import { logRules } from '../../checkers/rules/messages.ts'
 import { findPhaseStart } from '../../checkers/run/phases.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import type { Checker, LogCall, LogPoll, LogSend } from '../../harness/index.ts'
@@ -98,7 +101,7 @@ const findUnseen: Checker = (history) => {
  * Runs the `log` checker and replaces "partition" with "key" in its messages. In Maelstrom, a partition is always the network
  * fault.
  */
-const checkLogs: Checker = (history, limits) => {
+const checkLogs: Checker = withRules(logChecker.rules, (history, limits) => {
   const verdict = logChecker(history, limits)
   const reword = (text: string): string => text.replaceAll(/\bpartition/g, 'key')
   if (verdict.valid === true) return verdict
@@ -108,7 +111,7 @@ const checkLogs: Checker = (history, limits) => {
     summary: reword(one.summary),
   }))
   return { ...verdict, anomalies: [first!, ...rest] }
-}
+})
 
 const options = {
   keys: transactionOptions.keys,
@@ -169,7 +172,7 @@ export default defineProgramWorkload<LogCall, typeof options>({
       checkers: {
         log: checkLogs,
         stats: createStatsChecker({ needs: ['send', 'poll'] }),
-        delivery: unknownUnlessSettled(findUnseen),
+        delivery: unknownUnlessSettled(withRules([onlyIfBroken(logRules.lost)], findUnseen)),
       },
     }
   },

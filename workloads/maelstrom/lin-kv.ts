@@ -4,7 +4,7 @@
  */
 import { z } from 'zod'
 import { errorCodes, Refused, type RegisterCall } from '../../harness/index.ts'
-import register, { planRegisters, registerOptions } from '../register.ts'
+import register, { registerOptions } from '../register.ts'
 import { promiseLevelsByWorkload } from '../shared/promise-table.ts'
 import {
   createMaelstromClaim,
@@ -21,8 +21,7 @@ export default defineProgramWorkload({
   safe: ['read'],
   promises: promiseLevelsByWorkload.registers,
   options: registerOptions,
-  // Start with one operation of each kind. At Maelstrom's 5 operations per second, a short run would often miss one.
-  plan: (context) => planRegisters(context, ['write', 'cas', 'read']),
+  plan: register.plan,
   claim: createMaelstromClaim('linearizable', 'a linearizable key-value store'),
   open: defineProgramClient<RegisterCall>(() => async ({ f, key, value }, ask) => {
     try {

@@ -1,7 +1,9 @@
 /** An eventually consistent counter: each node's final read must be the sum of all acknowledged adds and some indeterminate ones. */
+
 import { z } from 'zod'
 import type { Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
+import { withRules } from '../../checkers/core/rule.ts'
 import { createCounterChecker } from '../../checkers/data-types/counter/index.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { findObservations } from '../../checkers/shared/fault-events.ts'
@@ -36,7 +38,7 @@ const options = { 'settle-ms': settleOptions['settle-ms'] }
  */
 const checkCounter = (reads: 'all' | 'final'): Checker => {
   const check = createCounterChecker({ reads })
-  return (history, limits) => {
+  return withRules(check.rules, (history, limits) => {
     const verdict = check(history, limits)
     if (verdict.valid !== false || reads === 'all') return verdict
     const adds = [...history.operations()].filter(({ invoke }) => invoke.f === 'add')
@@ -46,7 +48,7 @@ const checkCounter = (reads: 'all' | 'final'): Checker => {
       ops: one.ops.filter((index) => !addIndexes.has(index)),
     }))
     return { ...verdict, anomalies: [first!, ...rest] }
-  }
+  })
 }
 
 const mentionStaleRead = (verdict: Verdict, history: History): readonly string[] => {

@@ -1,7 +1,9 @@
 /** Shared code for the Maelstrom workloads. Their messages are specified in jepsen-io/maelstrom, doc/workloads.md. */
+
 import { z } from 'zod'
 import type { Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
+import { withRules } from '../../checkers/core/rule.ts'
 import { excuseDivergence } from '../../checkers/run/slow-host.ts'
 import { readObservations } from '../../checkers/shared/fault-events.ts'
 import {
@@ -145,9 +147,8 @@ export const finalReadDelayNs = (options: OptionValues<typeof settleOptions>): n
  * Wraps a convergence checker. If the run ended early or the host was too slow, the nodes had no time to converge, so
  * missing data proves nothing and the verdict is unknown. An `unexpected` value is still a violation.
  */
-export const unknownUnlessSettled =
-  (check: Checker): Checker =>
-  (history, limits) => {
+export const unknownUnlessSettled = (check: Checker): Checker =>
+  withRules(check.rules, (history, limits) => {
     const verdict = check(history, limits)
     const hasEnded = readObservations(history).some(
       (one) => one.kind === 'phase' && one.phase === 'end',
@@ -162,12 +163,14 @@ export const unknownUnlessSettled =
         ? verdict.anomalies.find(({ type }) => type === 'unexpected')
         : undefined
     return invented === undefined ? unknownVerdict : { valid: false, anomalies: [invented] }
-  }
+  })
 
 /** Wraps a checker so that its verdict includes hints about common mistakes in Maelstrom programs. */
-export const withHints =
-  (check: Checker, listHints: (verdict: Verdict, history: History) => readonly string[]): Checker =>
-  (history, limits) => {
+export const withHints = (
+  check: Checker,
+  listHints: (verdict: Verdict, history: History) => readonly string[],
+): Checker =>
+  withRules(check.rules, (history, limits) => {
     const verdict = check(history, limits)
     return { ...verdict, notes: [...(verdict.notes ?? []), ...listHints(verdict, history)] }
-  }
+  })

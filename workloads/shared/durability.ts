@@ -5,7 +5,9 @@
  * If the promise respects real time, the isolation checker reports a final read that misses a write. Other levels allow a
  * stale snapshot, so the reads repeat for the settling time, and the `durability` checker reports what is still missing.
  */
+
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import { countedAs, type Rule, withRules } from '../../checkers/core/rule.ts'
 import {
   defineChecker,
   explainMissingFinalReads,
@@ -153,34 +155,48 @@ interface Loss {
   readonly missing: readonly Write[]
 }
 
+const rule: Rule = {
+  name: 'lost-write',
+  says: 'the writes of a committed transaction are there at the end',
+  broken: 'lost the writes of committed transactions',
+  source: 'Härder and Reuter 1983',
+  situation: countedAs('keysRead', 'a final read of a key'),
+  isOfModel: true,
+}
+
 const createDurabilityChecker = (keepsAppends: boolean, settleMs: number): Checker<Transaction> =>
-  defineChecker('durability', (untyped, meter) => {
-    const history = untyped as Parameters<Checker<Transaction>>[0]
-    const writes = new Writes(keepsAppends)
-    for (const event of history) {
-      meter.step()
-      writes.observe(event)
-    }
-    /** By key: its first settled read that lacks a write, or else its last final read. */
-    const last = new Map<number, Loss>()
-    const isLoss = (one?: Loss): boolean => one?.read.isSettled === true && one.missing.length > 0
-    for (const read of listFinalReads(history, isReadOnly, settleMs))
-      for (const step of read.value) {
+  withRules(
+    [rule],
+    defineChecker('durability', (untyped, meter) => {
+      const history = untyped as Parameters<Checker<Transaction>>[0]
+      const writes = new Writes(keepsAppends)
+      for (const event of history) {
         meter.step()
-        if (!isLoss(last.get(step[1])))
-          last.set(step[1], { read, missing: writes.listMissing(step) })
+        writes.observe(event)
       }
-    const late = [...last].flatMap(([key, { missing }]) => (missing.length > 0 ? String(key) : []))
-    const reason = `writes of the keys ${abbreviateList(late)} are missing, but no read succeeded after the settling time`
-    const written = writes.listAcknowledgedKeys()
-    const unread = written.filter((key) => !last.has(key)).map((key) => `key ${key}`)
-    return makeVerdict(
-      [describeLosses([...last.values()].filter(isLoss), settleMs)],
-      [late.length > 0 ? reason : undefined, explainMissingFinalReads(unread)],
-      { keysRead: last.size },
-      written.length === 0 ? 'no write was acknowledged' : undefined,
-    )
-  })
+      /** By key: its first settled read that lacks a write, or else its last final read. */
+      const last = new Map<number, Loss>()
+      const isLoss = (one?: Loss): boolean => one?.read.isSettled === true && one.missing.length > 0
+      for (const read of listFinalReads(history, isReadOnly, settleMs))
+        for (const step of read.value) {
+          meter.step()
+          if (!isLoss(last.get(step[1])))
+            last.set(step[1], { read, missing: writes.listMissing(step) })
+        }
+      const late = [...last].flatMap(([key, { missing }]) =>
+        missing.length > 0 ? String(key) : [],
+      )
+      const reason = `writes of the keys ${abbreviateList(late)} are missing, but no read succeeded after the settling time`
+      const written = writes.listAcknowledgedKeys()
+      const unread = written.filter((key) => !last.has(key)).map((key) => `key ${key}`)
+      return makeVerdict(
+        [describeLosses([...last.values()].filter(isLoss), settleMs)],
+        [late.length > 0 ? reason : undefined, explainMissingFinalReads(unread)],
+        { keysRead: last.size },
+        written.length === 0 ? 'no write was acknowledged' : undefined,
+      )
+    }),
+  )
 
 const describeLosses = (losses: readonly Loss[], settleMs: number): Anomaly | undefined => {
   const [first] = losses

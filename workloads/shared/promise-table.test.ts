@@ -195,7 +195,10 @@ describe.each([...workloads.keys()].filter(findStores))('the %s workload', (name
       for (const [promise, all] of verdicts) {
         const label = `a store that keeps ${kept}, under ${promise}`
         if (implies(kept, promise)) {
-          expect(isViolation(all), label).toBe(false)
+          expect(
+            all.filter(({ valid }) => valid === false),
+            label,
+          ).toEqual([])
           if (promise === strongest) {
             const { checkers } = planAt(workload, promise, 1)
             expect(

@@ -1,6 +1,8 @@
 /** The checker and final reads of the grow-only set workloads, for each level of `promiseLevelsByWorkload.set`. */
+
 import { createSetChecker } from '../../checkers/data-types/set/index.ts'
 import { type OrderRule, orderRules } from '../../checkers/data-types/set/order.ts'
+import { type ConsistencyModel, implies } from '../../checkers/shared/promises.ts'
 import type { Checker, Generator, Plan, SetCall } from '../../harness/index.ts'
 import { milliseconds, unorderedKey, untilAgreed } from '../../harness/run/generators/index.ts'
 import type { promiseLevelsByWorkload } from './promise-table.ts'
@@ -28,10 +30,12 @@ const orders: Readonly<Record<SetLevel, readonly OrderRule[]>> = {
   eventual: [],
 }
 
-export const selectSetChecker = (level: SetLevel): Checker =>
+export const selectSetChecker = (level: SetLevel, claimed: string): Checker =>
   createSetChecker({
     linearizable: level === 'linearizable',
     readAfterWrite: level === 'read-after-write',
+    // A best-effort promise is weaker still, so it cannot forbid what at-least-once allows.
+    duplicates: implies('at-least-once', claimed as ConsistencyModel) ? 'allowed' : 'refused',
     order: orders[level],
   })
 

@@ -1,4 +1,5 @@
 /** Chooses the checkers for workloads that are designed to provoke one specific transactional anomaly. */
+import { withRules } from '../../checkers/core/rule.ts'
 import { findIsolationLevel } from '../../checkers/shared/promises.ts'
 import { createListAppendChecker } from '../../checkers/transactions/list-append.ts'
 import { createRwRegisterChecker } from '../../checkers/transactions/rw-register.ts'
@@ -38,5 +39,9 @@ export const selectAnomalyCheckers = (
       ? generalVerdict
       : targetVerdict
   }
-  return { [name]: both }
+  // The general checker has all rules. The target's main rule must be tested, even where the level has no rule for it.
+  const rules = general.rules!.map(
+    (rule) => check.rules!.find((own) => own.name === rule.name) ?? rule,
+  )
+  return { [name]: withRules(rules, both) }
 }

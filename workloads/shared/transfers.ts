@@ -6,7 +6,10 @@
  * That gives a range for each account. For example, an account opened with 10 that has sent 3 for certain, and 2 with an
  * unknown outcome, holds 5 to 7. If the promise allows stale reads, only reads after the settling time are checked.
  */
+
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import { withRules } from '../../checkers/core/rule.ts'
+import { bankRules } from '../../checkers/rules/invariants.ts'
 import { defineChecker, makeVerdict } from '../../checkers/shared/define-checker.ts'
 import { formatTime } from '../../checkers/shared/format.ts'
 import type { Anomaly, Balances, BankCall, Checker } from '../../harness/index.ts'
@@ -88,40 +91,43 @@ interface WrongRead extends WrongBalance {
 
 /** @param settleMs how long reads may be stale; absent if they must be up to date. O(reads · accounts) */
 export const createTransferChecker = (settleMs?: number): Checker<BankCall> =>
-  defineChecker('transfers', (untyped, meter) => {
-    const history = untyped as BankHistory
-    const ledger = new Ledger()
-    const begun = new Map<unknown, readonly [HistoryEvent<BankCall>, Sums]>()
-    let wrong: WrongRead | undefined
-    /** The `bank` checker reports a read with a missing account or a wrong total. */
-    const judge = (invoke: WrongRead['invoke'], value: unknown, required?: Sums) => {
-      const balances = value as Balances
-      const found = ledger.isBalanced(balances) && ledger.findWrongBalance(balances, required)
-      return found ? { ...found, invoke } : undefined
-    }
-    for (const event of history) {
-      meter.step()
-      ledger.observe(event)
-      if (event.f !== 'read' || settleMs !== undefined) continue
-      if (event.type === 'invoke') begun.set(event.process, [event, ledger.copyAcknowledged()])
-      const [invoke, required] = begun.get(event.process)!
-      if (event.type === 'ok') wrong ??= judge(invoke, event.value, required)
-    }
-    let isLate = false
-    const isRead = ({ f }: BankCall): boolean => f === 'read'
-    for (const read of settleMs === undefined ? [] : listFinalReads(history, isRead, settleMs)) {
-      const found = judge(read.invoke, read.value)
-      isLate = found !== undefined
-      if (read.isSettled) wrong ??= found
-    }
-    const reason = 'the last read lacks a transfer, but no read succeeded after the settling time'
-    return makeVerdict(
-      [wrong && describe(history, wrong)],
-      [isLate ? reason : undefined],
-      {},
-      undefined,
-    )
-  })
+  withRules(
+    [bankRules['wrong-balance']],
+    defineChecker('transfers', (untyped, meter) => {
+      const history = untyped as BankHistory
+      const ledger = new Ledger()
+      const begun = new Map<unknown, readonly [HistoryEvent<BankCall>, Sums]>()
+      let wrong: WrongRead | undefined
+      /** The `bank` checker reports a read with a missing account or a wrong total. */
+      const judge = (invoke: WrongRead['invoke'], value: unknown, required?: Sums) => {
+        const balances = value as Balances
+        const found = ledger.isBalanced(balances) && ledger.findWrongBalance(balances, required)
+        return found ? { ...found, invoke } : undefined
+      }
+      for (const event of history) {
+        meter.step()
+        ledger.observe(event)
+        if (event.f !== 'read' || settleMs !== undefined) continue
+        if (event.type === 'invoke') begun.set(event.process, [event, ledger.copyAcknowledged()])
+        const [invoke, required] = begun.get(event.process)!
+        if (event.type === 'ok') wrong ??= judge(invoke, event.value, required)
+      }
+      let isLate = false
+      const isRead = ({ f }: BankCall): boolean => f === 'read'
+      for (const read of settleMs === undefined ? [] : listFinalReads(history, isRead, settleMs)) {
+        const found = judge(read.invoke, read.value)
+        isLate = found !== undefined
+        if (read.isSettled) wrong ??= found
+      }
+      const reason = 'the last read lacks a transfer, but no read succeeded after the settling time'
+      return makeVerdict(
+        [wrong && describe(history, wrong)],
+        [isLate ? reason : undefined],
+        {},
+        undefined,
+      )
+    }),
+  )
 
 const describe = (history: BankHistory, wrong: WrongRead): Anomaly => {
   const { account, balance, min, max, invoke: read } = wrong

@@ -83,8 +83,9 @@ class Log {
   }
 
   /** Flushes the process's buffered writes. Called after a compare-and-set, whose write must be atomic with its read. */
-  commit(process: number, nowMs: number): void {
-    this.flush(nowMs, process)
+  commit(process: number): void {
+    this.entries.push(...this.buffered.filter((one) => one.process === process))
+    this.buffered = this.buffered.filter((one) => one.process !== process)
   }
 
   /** Moves buffered writes into the log if they are old, or if they belong to `process` or to one randomly chosen process. */
@@ -126,7 +127,7 @@ export const registerStores = defineStores((log, { f, key, value }, process, now
   const [from, to] = value as readonly [number, number]
   if (found !== from) throw new Refused([from, to, found])
   log.write(key, to, process, nowMs)
-  log.commit(process, nowMs)
+  log.commit(process)
   return value
 })
 

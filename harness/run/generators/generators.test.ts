@@ -23,6 +23,7 @@ import {
   untilAgreed,
   untilOk,
 } from './index.ts'
+import { staggerInBursts } from './limits.ts'
 
 const call = (f: string): Call => ({ f, value: null })
 const named = (history: History, type = 'invoke') =>
@@ -89,6 +90,16 @@ describe('time', () => {
     const last = invocations(history).at(-1)!.time / 1e6
     expect(last).toBeGreaterThan(2000 * 5 * 0.95)
     expect(last).toBeLessThan(2000 * 5 * 1.05)
+  })
+
+  test('staggerInBursts keeps the rate, and starts a quarter of the calls with the one before', async () => {
+    const history = await simulate({
+      threads: 10,
+      generator: limit(4000, staggerInBursts(milliseconds(5), stream(7), repeat(call('read')))),
+    })
+    const times = invocations(history).map(({ time }) => time / 1e6)
+    expect(times.at(-1)! / (4000 * 5)).toBeCloseTo(1, 1)
+    expect(new Set(times).size / 4000).toBeCloseTo(0.75, 1)
   })
 
   test('after a long stall, stagger emits only a short burst of calls', async () => {
@@ -209,7 +220,7 @@ describe('mix', () => {
   })
 
   test('drops a finished generator and skips a waiting one', async () => {
-    const waiting = stagger(seconds(100), stream(1), repeat(call('slow')), seconds(50))
+    const waiting = later(seconds(50), repeat(call('slow')))
     const generator = timeLimit(
       seconds(10),
       mix(stream(3), [once(call('once')), waiting, limit(50, repeat(call('a')))]),

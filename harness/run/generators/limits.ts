@@ -126,18 +126,46 @@ export const stagger = <C extends Call>(
   ns: number,
   stream: Stream,
   generator: Generator<C>,
+): Generator<C> => pace({ ns, zeroShare: 0 }, stream, generator)
+
+/** The share of the calls that begin together with the call before them. */
+const SIMULTANEOUS_SHARE = 1 / 4
+
+/**
+ * Like `stagger`, but some calls begin at the same moment, so that they race. A call to a fast system, or on virtual time,
+ * takes a fraction of the mean interval, and would rarely overlap another one by chance.
+ */
+export const staggerInBursts = <C extends Call>(
+  ns: number,
+  stream: Stream,
+  generator: Generator<C>,
+): Generator<C> => pace({ ns, zeroShare: SIMULTANEOUS_SHARE }, stream, generator)
+
+interface Pace {
+  /** The mean interval. */
+  readonly ns: number
+  /** The share of the intervals that are zero. The others are longer to keep the mean. */
+  readonly zeroShare: number
+}
+
+const pace = <C extends Call>(
+  settings: Pace,
+  stream: Stream,
+  generator: Generator<C>,
   nextAt?: number,
 ): Generator<C> => ({
   step(context): Step<C> {
+    const { ns, zeroShare } = settings
     const step = generator.step(context)
-    if (step.kind !== 'call') return wrapStep(step, (next) => stagger(ns, stream, next, nextAt))
+    if (step.kind !== 'call') return wrapStep(step, (next) => pace(settings, stream, next, nextAt))
     const at = Math.max(step.at, nextAt ?? step.at)
-    const [interval, rest] = stream.int(0, Math.round(2 * ns))
+    const [drawn, rest] = stream.int(0, Math.round(2 * ns))
+    const interval = Math.round(Math.max(0, drawn - 2 * ns * zeroShare) / (1 - zeroShare) ** 2)
     const due = Math.max((nextAt ?? at) + interval, context.time - CATCH_UP * ns)
-    return copyCallStep(step, at, stagger(ns, rest, step.next, due))
+    return copyCallStep(step, at, pace(settings, rest, step.next, due))
   },
   update(context, event) {
     const updated = generator.update(context, event)
-    return updated === generator ? this : stagger(ns, stream, updated, nextAt)
+    return updated === generator ? this : pace(settings, stream, updated, nextAt)
   },
 })
