@@ -26,6 +26,7 @@ import { generateCommandsPage, generateJsonPage, generateJsonSchema } from './js
 import { describeKnownBugs } from './known-bugs.ts'
 import { formatTable } from './markdown.ts'
 import { describePromises } from './promise-table.ts'
+import { describeRules } from './rules.ts'
 import { describeReferenceSystems } from './track-record.ts'
 
 const folder = join(import.meta.dirname, '..', 'docs')
@@ -173,6 +174,7 @@ const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<str
   'reference/catalog.md': describePlugIns,
   'guides/ci.md': describeParameters,
   'reference/promises.md': describePromises,
+  'reference/rules.md': describeRules,
   'reference/faults.md': describeFaults,
   'guides/schedules.md': describeTemplates,
   'reference/reference-systems.md': describeReferenceSystems,
