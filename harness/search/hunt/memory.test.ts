@@ -11,6 +11,7 @@ const collect = runInNewContext('gc') as () => void
 /** The allowed heap growth per run, bytes. Leaking a whole run with its history would exceed it. */
 const MAX_BYTES_PER_RUN = 20_000
 const RUNS = 80
+const BATCH = 20
 
 test('the heap does not grow with the number of runs', async () => {
   const catalog = await loadCatalog()
@@ -27,8 +28,11 @@ test('the heap does not grow with the number of runs', async () => {
     const data = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith('code'))
     return data.reduce((sum, { space_used_size }) => sum + space_used_size, 0)
   }
-  // Warm-up: the first runs fill caches that stay.
-  const before = await heapAfter(1, RUNS)
-  const after = await heapAfter(RUNS + 1, 2 * RUNS)
+  const sizes: number[] = []
+  for (let to = BATCH; to <= 2 * RUNS; to += BATCH) sizes.push(await heapAfter(to - BATCH + 1, to))
+  // The first runs fill caches that stay. A single size varies by a megabyte, so compare the means of three.
+  const meanUntil = (runs: number): number =>
+    sizes.slice(runs / BATCH - 3, runs / BATCH).reduce((sum, size) => sum + size) / 3
+  const [before, after] = [meanUntil(RUNS), meanUntil(2 * RUNS)]
   expect((after - before) / RUNS).toBeLessThan(MAX_BYTES_PER_RUN)
 })
