@@ -28,15 +28,26 @@ const BROKEN_BY_LAG = [
   'consistent-prefix',
 ]
 
-/** A register that keeps its first two writes open. Meanwhile, three reads return the first, the second and the first again. */
+/** A register that keeps its first two writes open. Meanwhile, reads return the first, the second and the first again. */
 const createFlickeringRegister = (world: World) => {
   const written: Value[] = []
-  let reads = 0
+  let phase = 0
+  let isEnding = false
+  // Reads of different phases must not overlap. Several short sleeps outlast a read even on a busy host.
+  const endPhase = async (): Promise<void> => {
+    isEnding = true
+    for (let left = 5; left > 0; left--) await world.sleep(2)
+    phase++
+    isEnding = false
+  }
   return async ({ f, value }: ObjectCall): Promise<unknown> => {
-    if (f === 'read' && written.length === 2) return written[reads < 3 ? reads++ % 2 : 0]
+    if (f === 'read' && written.length === 2) {
+      if (phase < 3 && !isEnding) void endPhase()
+      return written[phase === 1 ? 1 : 0]
+    }
     if (f !== 'write' || written.length === 2) throw new DefiniteError('busy')
     written.push(value)
-    for (let left = 200; left > 0 && reads < 3; left--) await world.sleep(10)
+    for (let left = 200; left > 0 && phase < 3; left--) await world.sleep(10)
     return value
   }
 }
