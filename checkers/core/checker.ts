@@ -67,6 +67,7 @@ export const unknownCodes = [
   'starved-host',
   /** Something outside the test killed a node: it was neither a fault nor the out-of-memory killer. */
   'killed-from-outside',
+  'differs-from-linux',
   /** The system seemed to fail while the controller had no contact with its containers. */
   'lost-contact',
 ] as const

@@ -175,6 +175,14 @@ export type Observation =
     }
   | Exit
   | FailedAssertion
+  /** On virtual time: the supervisor has refused a call that Linux would have run, so it may be the cause of a later failure. */
+  | {
+      readonly kind: 'difference'
+      readonly node: string
+      readonly message: string
+      /** The node first met it while it started, and got ready all the same. */
+      readonly isSurvived?: true
+    }
   /** The file with the records of a node's Antithesis SDK could not be read completely. */
   | { readonly kind: 'unread-assertions'; readonly node: string; readonly reason: string }
   | LivenessProbe

@@ -5,6 +5,7 @@ import { withRules } from '../../checkers/core/rule.ts'
 import { answersChecker } from '../../checkers/run/answers.ts'
 import { assertionChecker } from '../../checkers/run/assertions.ts'
 import { completionChecker } from '../../checkers/run/completion.ts'
+import { excuseDifferences } from '../../checkers/run/differences.ts'
 import { createFaultEffectChecker } from '../../checkers/run/faults.ts'
 import { excuseOutages } from '../../checkers/run/outage.ts'
 import { createPerformanceChecker } from '../../checkers/run/performance.ts'
@@ -128,7 +129,7 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   const mayRefuseTornFiles = run.userSystem === undefined || run.acceptFailedRestart === true
   const crashes = excuseOutages(
     'exits',
-    excuseForcedDataLoss(createCrashChecker({ mayRefuseTornFiles })),
+    excuseDifferences(excuseForcedDataLoss(createCrashChecker({ mayRefuseTornFiles }))),
   )
   const first = {
     // schism does not see the processes of servers that somebody else has started.
@@ -138,7 +139,9 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   const last = {
     'run-recovery': excuseOutages(
       'liveness',
-      createRecoveryChecker({ isVirtualTime: backendTraits[backend].isDeterministic }),
+      excuseDifferences(
+        createRecoveryChecker({ isVirtualTime: backendTraits[backend].isDeterministic }),
+      ),
     ),
     'run-completion': completionChecker,
     'run-faults': createFaultEffectChecker({

@@ -58,6 +58,8 @@ const advice: AdviceTable = {
   'faults-beyond-tolerance': 'Use fewer faults, or more nodes (--nodes).',
   'starved-host':
     'Run the test again on a machine that is less busy, or with a lower rate (--rate).',
+  'differs-from-linux':
+    'Run the same command with the backend that the reason names. If the failure stays, it is real.',
   'killed-from-outside': 'Find out which process has killed the node, and run the test again.',
   'lost-contact': 'Check the connection to the engine with schism doctor, and run the test again.',
   undecided: undefined,
