@@ -168,6 +168,13 @@ export const runParameters = {
     summary: 'accept that your system refuses to start on files that a power failure has torn',
     usually: 'a violation',
   },
+  diskRules: {
+    type: 'choice',
+    choices: ['ext4', 'posix'],
+    summary:
+      'on virtual time, what survives a power failure: what ext4 promises, or only what POSIX does',
+    usually: 'ext4',
+  },
   assertions: {
     type: 'choice',
     choices: ['on', 'off'],

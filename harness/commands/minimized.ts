@@ -1,5 +1,7 @@
 /** Describes the minimized run of a hunt or of `shrink`. */
+
 import { describeViolationShare } from '../../results/violation-share.ts'
+import type { Trial } from '../search/minimize/confirmation.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import { describeSize } from '../search/minimize/size.ts'
 
@@ -8,6 +10,7 @@ export const describeMinimizedRun = ({
   record,
   repeated,
   exactness,
+  confirmation,
   savedTo,
 }: MinimizedFinding): string =>
   [
@@ -16,6 +19,7 @@ export const describeMinimizedRun = ({
     `minimized: ${describeSize(record.before)} -> ${describeSize(record.after)}`,
     ...(repeated ? [describeViolationShare(repeated, 'the minimized run showed the anomaly')] : []),
     ...(exactness ? [exactness.message] : []),
+    ...Object.values(confirmation ?? {}).map(({ message }: Trial) => message),
     ...(savedTo === undefined ? [] : [`saved to ${savedTo}`]),
   ].join('\n')
 
@@ -23,5 +27,16 @@ export const describeMinimizedRun = ({
 export const minimizedRunToJson = (minimized: MinimizedFinding): object => {
   const { folder, record, verdict, candidates, savedTo, repeated, exactness } = minimized
   const exact = exactness?.isExact
-  return { folder, hunt: record, results: [verdict], candidates, finding: savedTo, repeated, exact }
+  const { real, ext4 } = minimized.confirmation ?? {}
+  const trials = { confirmed: real?.isShown, showsOnExt4: ext4?.isShown }
+  return {
+    folder,
+    hunt: record,
+    results: [verdict],
+    candidates,
+    finding: savedTo,
+    repeated,
+    exact,
+    ...trials,
+  }
 }

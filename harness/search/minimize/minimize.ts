@@ -20,6 +20,7 @@ import {
 import { measureReproduction, repeatJob, reproduces } from '../../executor/reproduction.ts'
 import { checkSchedule } from '../../run/schedule/check.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
+import { type Confirmation, confirmFinding } from './confirmation.ts'
 import { exactStrategy } from './exact-passes.ts'
 import { checkExactness, type Exactness } from './exactness.ts'
 import { type Finding, type SearchEffort, storeFinding } from './finding.ts'
@@ -53,6 +54,8 @@ export interface MinimizedFinding extends Finding {
   readonly repeated?: ViolationShare
   /** Under the supervisor: whether replays of the smallest run gave the same bytes. */
   readonly exactness?: Exactness
+  /** Under the supervisor: whether it also shows without. */
+  readonly confirmation?: Confirmation
 }
 
 /** Time limit for checking a simulated candidate, ms. A candidate that takes longer to check is not simpler. */
@@ -108,12 +111,14 @@ export const minimize = async (
   candidates.removeFoldersExcept(smallest.result.folder)
   const shrinkMs = monotonicMs() - begun
   const finding = await storeFinding({ first, smallest, shrinkMs }, options)
+  const confirmation = isInspectable ? await confirmFinding(smallest, executor, signal) : undefined
   if (isLate && !isInMemory)
     printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
   return {
     ...finding,
     candidates: candidates.count,
     ...(exactness && { exactness }),
+    ...(confirmation && { confirmation }),
     ...(repeated?.runs && { repeated: withConfidenceInterval(repeated) }),
   }
 }
