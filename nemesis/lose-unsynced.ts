@@ -3,8 +3,8 @@
  * acknowledges before it syncs loses acknowledged writes here, but not under `kill`, which leaves the page cache intact.
  * Replication does not help if all nodes fail at once.
  *
- * Limitations: the kernel writes back dirty pages after about 30 s, so older data may survive. A page is kept or lost as a
- * whole, never torn. Synced data always survives, as on a disk that honours fsync.
+ * Limitations: the kernel writes back dirty pages after about 30 s, so older data may survive. In containers, a page is kept or
+ * lost as a whole, never torn. Synced data always survives, as on a disk that honours fsync.
  */
 import { planTargets } from '../harness/index.ts'
 import { checkDisksHealed } from './shared/disks.ts'

@@ -29,6 +29,8 @@ export interface SystemSource {
   readonly data?: object
   /** The name of the client protocol that the catalog must include. */
   readonly protocol?: string
+  /** What follows the protocol's name in `--client`, such as the command of `stdio`. */
+  readonly command?: string
 }
 
 /** Servers that already run. */

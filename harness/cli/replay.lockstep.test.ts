@@ -47,7 +47,7 @@ test('a hunt calls its finding exact only if the replays agree', async () => {
   const hunt = async (first: string) =>
     (await schism('hunt', ...writeScript(first), '-f', 'none', '--shrink', '1ms', '--jobs', '1'))
       .stdout
-  expect(await hunt('')).toMatch(/^exact: 2 of 2 replays/m)
+  expect(await hunt('')).toMatch(/^exact: 2 of 2 replays.*\nconfirmed in real time: run 1 /m)
   // The project's folder keeps its files from one run to the next.
   expect(await hunt('echo >> starts; id=$(wc -l < starts)')).toMatch(
     /^not exact: the nodes' output first differs at system call \d+: write by thread/m,
@@ -55,6 +55,32 @@ test('a hunt calls its finding exact only if the replays agree', async () => {
   expect((await schism('replay', 'latest', '--runs', '2', '--jobs', '1')).stderr).toMatch(
     /the replays differ from each other: .* system call \d+/,
   )
+})
+
+test('a hunt says why it could not try its finding in real time', async () => {
+  const program = writeScript('[ $(date +%Y) = 2030 ] || exit')
+  const { stdout } = await schism(
+    'hunt',
+    ...program,
+    '-f',
+    'none',
+    '--shrink',
+    '1ms',
+    '--jobs',
+    '1',
+  )
+  expect(stdout).toMatch(/^not tried in real time: .*n0/m)
+})
+
+const REFUSED = "perl -e 'exit(syscall(278, 0, 0, 0, 0) < 0)'"
+
+test('a program that gives up after a refused call is unknown', async () => {
+  const first = `${REFUSED} || exit 9`
+  const { stdout, exitCode } = await schism('test', ...writeScript(first))
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
+    /n0 met vmsplice\(0, 0, 0, 0\).* use --backend programs/,
+  )
+  expect(exitCode).toBe(2)
 })
 
 test('--stop-at shows the files, the logs and the untraced process of a node at that instant', async () => {

@@ -88,7 +88,7 @@ export const createComposeSystem = (
   reportNetworkDifferences(file, composed.participants)
   const { remarks, variables } = file
   const clientsFile = join(import.meta.dirname, `compose-clients${extname(import.meta.filename)}`)
-  const source = { file: clientsFile, data, protocol: client.client }
+  const source = { file: clientsFile, data, protocol: client.client, command: client.argument }
   return { name: asked.name ?? file.name, system, remarks, variables, source }
 }
 

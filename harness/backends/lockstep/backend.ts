@@ -40,12 +40,15 @@ export const lockstepBackend: Backend = {
   open: async (run, { source, program }, { controls, advise }) => {
     const [missing] = await probe({ hasServers: program === undefined })
     if (missing !== undefined) throw new EnvironmentError(`${missing.says}${advise()}`)
-    const { seed, timeLimitS } = run
-    const settings = { seed, timeLimitS, controls, advise }
+    const { seed, timeLimitS, diskRules = 'ext4' } = run
+    const settings = { seed, timeLimitS, diskRules, controls, advise }
     if (program !== undefined)
       return (await import('./programs.ts')).lockstepProgramEnvironment(program(run), settings)
     const { lockstepServerEnvironment } = await import('./servers/environment.ts')
-    return withAdvice(await lockstepServerEnvironment(source!, settings), advise)
+    return withAdvice(
+      await lockstepServerEnvironment(source!, run.userSystem !== undefined, settings),
+      advise,
+    )
   },
   openShell: async (stopped, { folder, command, printLine, signal }) => {
     const { createStopFolder, runShell } = await import('./stop-folder.ts')

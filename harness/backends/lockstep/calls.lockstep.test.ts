@@ -1,9 +1,10 @@
-import { mkdtempSync, readFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { describe, expect, test } from 'vitest'
 import { caseSources, ensureCases, runCases } from './testing/cases.ts'
+import { runSupervised } from './testing/supervised.ts'
 
 const subjects = [...caseSources]
   .filter(([, text]) => /^(VIRTUAL_)?CASE\(/m.test(text))
@@ -36,13 +37,9 @@ describe.each(subjects)('the cases in %s', (subject) => {
 
 describe('the supervisor gives up, and says why, on a process tree that would', () => {
   test.each([
-    ['spin', /^computed for 0.2 s without a system call/],
+    ['spin', /^looped without a system call for 60 s of virtual time/],
     ['poll_for_file', /^computed or used files for 0.6 s while less than 0.1 s of virtual time/],
-    [
-      'open_fifo_without_writer',
-      /^sleeps in system call 257, which the supervisor does not emulate/,
-    ],
-    ['use_priority_inheritance', /^uses futex operation 6,/],
+    ['wait_for_lease', /^sleeps in system call 257, which the supervisor does not emulate/],
     ['fork_for_ever', /^has more than 500 processes/],
     ['wait_for_a_stop', /^uses job control/],
     ['stop_with_sigtstp', /^uses job control/],
@@ -50,9 +47,7 @@ describe('the supervisor gives up, and says why, on a process tree that would', 
     ['change_wall_clock', /^has overwritten the memory that holds the virtual clock/],
   ])('%s', async (name, reason) => {
     // On a busy host, a short limit could also catch the other process trees.
-    const spinLimitMs = ['spin', 'poll_for_file', 'open_fifo_without_writer'].includes(name)
-      ? 200
-      : 10_000
+    const spinLimitMs = ['spin', 'poll_for_file', 'wait_for_lease'].includes(name) ? 200 : 10_000
     const { stuck, exit, ns } = await runCases(['solo', name], { spinLimitMs })
     expect(stuck).toMatch(reason)
     expect(exit).toBe('SIGKILL')
@@ -60,14 +55,51 @@ describe('the supervisor gives up, and says why, on a process tree that would', 
   })
 })
 
-test.each(['send_multicast', 'send_broadcast', 'connect_to_broadcast', 'join_group', 'send_batch'])(
-  'the supervisor gives up on a server that would %s',
-  async (name) => {
-    const { stuck, errors } = await runCases(['solo', name], { hasJail: true })
-    expect(stuck).toMatch(/^uses UDP multicast or broadcast/)
-    expect(errors).toBe('')
-  },
-)
+test('a refused call is reported with its name and arguments', async () => {
+  const { differences } = await runCases(['solo', 'ask_for_io_uring'])
+  expect(differences).toMatchObject([{ kind: 'REFUSED', cause: 'io_uring_setup(8, 0)' }])
+})
+
+test('a file that is sent to the standard output arrives there', async () => {
+  expect(await runCases(['solo', 'send_file_to_output'])).toMatchObject({ output: 'abcd' })
+})
+
+test('names, ports and the choice among listeners are the same in each run', async () => {
+  const print = async () => (await runCases(['solo', 'print_choices_of_sockets'])).output
+  const first = await print()
+  expect(await print()).toBe(first)
+  expect(new Set(first.split(' ')[2]).size).toBe(4)
+})
+
+describe('a thread that loops without a system call goes on, and does so exactly', () => {
+  test.each(['spin_for_a_flag', 'spin_and_count', 'spin_for_a_signal', 'calibrate_for_long'])(
+    '%s',
+    async (name) => {
+      const run = () => runCases(['solo', name], { spinLimitMs: 500, flags: [] })
+      const first = await run()
+      expect(first).toMatchObject({
+        exit: 0,
+        stuck: undefined,
+        output: expect.stringMatching(/^\d+\n/),
+      })
+      expect(await run()).toEqual(first)
+    },
+  )
+
+  test('with the input, the files and the output from before the dead end', async () => {
+    const script =
+      'read word; cat /tmp/note; /cases solo spin_and_count >/dev/null; echo $word; cat /tmp/note'
+    const { output } = await runSupervised(['sh', '-c', script], {
+      spinLimitMs: 500,
+      mounts: [[await ensureCases(), '/cases']],
+      onStart: (tree, supervisor) => {
+        supervisor.changeFiles(() => writeFileSync(supervisor.toHostPath('/tmp/note'), 'file\n'))
+        tree.write(Buffer.from('input\n'))
+      },
+    })
+    expect(output).toBe('file\ninput\nfile\n')
+  })
+})
 
 test('the cases in files.c also hold on the disk of the host, which may reuse inodes', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'cases-'))
@@ -78,8 +110,8 @@ test('the cases in files.c also hold on the disk of the host, which may reuse in
   expect(await runCases(['virtual', 'files.c'], { mounts })).toMatchObject({ errors: '', exit: 0 })
 })
 
-test('a server in a jail can become any user', async () => {
-  const result = await runCases(['solo', 'change_user'], { hasJail: true })
+test('a server in a jail changes its user by the rules of Linux', async () => {
+  const result = await runCases(['solo', 'change_user'], { jail: { user: 0, group: 0 } })
   expect(result).toMatchObject({ errors: '', exit: 0 })
 })
 

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { seconds, sleep } from '../../base/clock.ts'
+import type { DiskRules } from './disks.ts'
 import { createSupervisedFaults, type SupervisedFaults } from './faults.ts'
 import { ensureCases } from './testing/cases.ts'
 import { type TestNodes, withTwoNodes } from './testing/two-nodes.ts'
@@ -17,7 +18,7 @@ beforeAll(async () => {
 }, 60_000)
 
 /** Each script runs in the data folder of its node. */
-const withDisks = <T>(work: (nodes: Nodes) => Promise<T>): Promise<T> =>
+const withDisks = <T>(work: (nodes: Nodes) => Promise<T>, rules: DiskRules = 'ext4'): Promise<T> =>
   withTwoNodes(async (nodes) => {
     const options = { needs: { any: ['volume'] as const }, seed: 1 }
     const faults = createSupervisedFaults(nodes, { ...options, locateData: (name) => `/${name}` })
@@ -25,10 +26,10 @@ const withDisks = <T>(work: (nodes: Nodes) => Promise<T>): Promise<T> =>
     await nodes.run('a', 'mkdir /a /b')
     const run: Nodes['run'] = (node, script) => nodes.run(node, `cd /${node}; ${script}`)
     return work({ ...nodes, ...(faults as Required<SupervisedFaults>), run })
-  })
+  }, rules)
 
 /** Returns the different results of a script after a power failure that follows another script. */
-const listOutcomes = (before: string, after: string, rounds = 16) =>
+const listOutcomes = (before: string, after: string, rounds = 30, rules?: DiskRules) =>
   withDisks(async ({ run, disks }) => {
     const outcomes = new Set<string>()
     for (let round = 0; round < rounds; round++) {
@@ -37,7 +38,7 @@ const listOutcomes = (before: string, after: string, rounds = 16) =>
       outcomes.add(await run('a', after))
     }
     return [...outcomes].toSorted()
-  })
+  }, rules)
 
 describe('a power failure', () => {
   const folder = mkdtempSync(join(tmpdir(), 'schism-counter-'))
@@ -46,12 +47,14 @@ describe('a power failure', () => {
   afterAll(() => rmSync(folder, { recursive: true }))
 
   /** Cuts the power before each of the program's writes, syncs and replies, and after its end. */
-  const countLosses = (argv: string) =>
+  const countLosses = (argv: string, rules: DiskRules, passes = 1) =>
     withDisks(async ({ run, supervisor, disks, breakpoints }) => {
       supervisor.bind(folder, '/test')
       let [acknowledged, losses] = [0, 0]
-      for (const call of ['write', 'fsync', 'send'] as const)
-        for (let nth = 1; nth <= 7; nth++) {
+      // A failure decides by chance what survives, so a search for a loss tries again.
+      const calls = Array.from({ length: passes }, () => ['write', 'fsync', 'send'] as const).flat()
+      for (const call of calls)
+        for (let nth = 1; nth <= 7 && losses === 0; nth++) {
           await breakpoints.set(['a'], { action: 'power-failure', call, nth })
           const values = (await run('a', `exec /test/counter ${argv}`)).match(/\d+/g)?.map(Number)
           await disks.loseUnsynced(['a'])
@@ -59,25 +62,68 @@ describe('a power failure', () => {
           if (values[0]! < acknowledged) losses++
           acknowledged = values.at(-1)!
         }
-      expect(acknowledged).toBeGreaterThan(0)
+      expect(acknowledged + losses).toBeGreaterThan(0)
       return losses
-    })
+    }, rules)
 
-  test.each(['append', 'dsync', 'overwrite', 'rename', 'mmap', 'unlink'])(
+  const styles = 'append dsync overwrite rename mmap unlink header folder fallocate aio'.split(' ')
+
+  test.each(styles)(
     'loses an acknowledged value only if the program leaves out a sync: %s',
     async (style) => {
-      expect(await countLosses(`${style} correct`)).toBe(0)
-      expect(await countLosses(`${style} broken`)).toBeGreaterThan(0)
+      expect(await countLosses(`${style} correct`, 'posix')).toBe(0)
+      expect(await countLosses(`${style} correct`, 'ext4')).toBe(0)
+      expect(await countLosses(`${style} broken`, 'ext4', 10)).toBeGreaterThan(0)
+    },
+  )
+
+  test('loses a file whose folder was never synced only by the rules of POSIX', async () => {
+    expect(await countLosses('name correct', 'posix')).toBe(0)
+    expect(await countLosses('name broken', 'posix', 10)).toBeGreaterThan(0)
+    expect(await countLosses('name broken', 'ext4')).toBe(0)
+  })
+
+  test('keeps any combination of the pages of a file', async () => {
+    const put = (page: number) =>
+      `printf ${page} | dd of=f bs=4096 seek=${page} conv=notrunc status=none`
+    const write = `truncate -s 12288 f; sync f; ${[0, 1, 2].map(put).join('; ')}`
+    const outcomes = await listOutcomes(write, "tr -d '\\0' <f", 150)
+    expect(outcomes).toEqual(['', '0', '01', '012', '02', '1', '12', '2'])
+  })
+
+  test('leaves a hole in an appended file, or an empty file after a rename, only by the rules of POSIX', async () => {
+    const append = 'echo >f; sync; head -c 9000 /dev/urandom | tr "\\0" x >>f'
+    const countHoles = "tr -dc '\\0' <f | head -c 1 | wc -c"
+    expect(await listOutcomes(append, countHoles, 20, 'posix')).toEqual(['0', '1'])
+    expect(await listOutcomes(append, countHoles, 20)).toEqual(['0'])
+    const replace = 'echo old >f; sync; echo new >g; mv g f; sync .'
+    expect(await listOutcomes(replace, 'cat f', 20, 'posix')).toContain('')
+  })
+
+  test.each(['ext4', 'posix'] as const)(
+    'can undo changes of folders and links, and never loses a synced file (%s)',
+    async (rules) => {
+      const before =
+        'mkdir -p a/b; echo x >a/b/f; ln -s a l; sync; mkdir c; mv a/b c; rmdir a; rm l; ln c/b/f g; mv c d'
+      const outcomes = await listOutcomes(
+        before,
+        'echo $(find . | sort) $(cat */b/f | sort -u)',
+        30,
+        rules,
+      )
+      expect(outcomes).toContain('. ./a ./a/b ./a/b/f ./l x')
+      expect(outcomes.length).toBeGreaterThan(3)
+      expect(outcomes.filter((one) => !one.endsWith(' x') || one.includes('schism'))).toEqual([])
     },
   )
 
   test('keeps a write, loses it, or tears it between two sectors', async () => {
     const write = "printf '%100s' >f; sync f; printf '%700s' >>f"
-    expect(await listOutcomes(write, 'wc -c <f')).toEqual(['100', '512', '800'])
+    expect(await listOutcomes(write, 'wc -c <f', 60)).toEqual(['100', '512', '800'])
   })
 
   test('can leave a file that was overwritten without a sync empty', async () => {
-    const outcomes = await listOutcomes('echo old >f; sync; echo new >f', 'cat f')
+    const outcomes = await listOutcomes('echo old >f; sync; echo new >f', 'cat f', 60)
     expect(outcomes).toEqual(['', 'new', 'old'])
   })
 
@@ -89,14 +135,13 @@ describe('a power failure', () => {
   test('can undo each call that changes a file or its name', async () => {
     const change =
       'for n in 1 2 3 4 5 6; do echo old$n >$n; done; sync; /cases solo change_files_by_each_call'
-    const outcomes = await listOutcomes(change, "grep -a '' * | tr '\\n\\0' ' _'", 6)
+    const outcomes = await listOutcomes(change, "grep -a '' * | tr '\\n\\0' ' _'", 20)
     expect(outcomes).toContain('1:old1 2:old2 3:old3 4:old4 5:old5 6:old6')
     expect(outcomes.length).toBeGreaterThan(1)
   })
 
   test.each([
     ['a write that is 30 s old', 'echo x >f; sleep 31', 'cat f'],
-    ['a file in a renamed folder', 'mkdir d; echo x >d/f; mv d e', 'cat e/f'],
     ['a file outside the data folder', 'echo x >/tmp/f', 'cat /tmp/f'],
   ])('keeps %s', async (_, before, after) => {
     expect(await listOutcomes(before, after, 3)).toEqual(['x'])
@@ -122,12 +167,12 @@ const APPEND = 'echo abc | dd of=f oflag=append conv=notrunc status=none'
 
 test('calls on files work as usual while their changes are recorded', () =>
   withDisks(async ({ run }) => {
-    for (const subject of ['names.c', 'files.c'])
+    for (const subject of ['names.c', 'files.c', 'bulk.c', 'waits.c'])
       expect(await run('a', `/cases virtual ${subject}`)).toBe('')
   }))
 
 test('the oldest changes become durable when there are too many to keep', async () => {
-  const flood = 'echo x >first; for n in $(seq 70); do echo >$n; done'
+  const flood = 'echo x >first; for n in $(seq 1100); do echo >$n; done'
   expect(await listOutcomes(flood, 'cat first', 3)).toEqual(['x'])
 })
 

@@ -5,6 +5,10 @@ import type { DiskAnswer, Disks, PowerLoss } from '../../plugin/capabilities/dis
 import type { Random } from '../../plugin/random.ts'
 import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
 
+/** What a sync promises, in the order of `supervisor/faults.h`. */
+const RULES = ['ext4', 'posix'] as const
+export type DiskRules = (typeof RULES)[number]
+
 const PROBE_BYTES = 4096
 /** The rate that a disk without a limit reports. */
 const UNLIMITED_BYTES_PER_S = 1e9
@@ -24,7 +28,7 @@ export class LockstepDisks implements Disks {
 
   /**
    * Create it before any process tree has run.
-   * @param locateData returns a node's data folder as a path in the sandbox, without symbolic links
+   * @param locateData returns a node's data folder as its processes see it, without symbolic links
    * @param random decides what each power failure loses
    */
   constructor(
@@ -33,8 +37,9 @@ export class LockstepDisks implements Disks {
     private readonly random: Random,
   ) {
     this.errors = nodes.names.map(() => new Set())
+    const rules = RULES.indexOf(nodes.diskRules)
     for (const [index, name] of nodes.names.entries())
-      nodes.supervisor.send('add_disk', { node: index, folder: locateData(name) })
+      nodes.supervisor.send('add_disk', { node: index, folder: locateData(name), rules })
   }
 
   readonly list = refuseFiles

@@ -13,6 +13,8 @@ import type {
 import type { RunControls } from '../controls.ts'
 import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
+import { Differences } from './differences.ts'
+import type { DiskRules } from './disks.ts'
 import { Supervisor } from './supervisor.ts'
 
 /** The virtual time that a run may take beyond its time limit, to start and to recover. */
@@ -26,12 +28,14 @@ export interface LockstepRun {
   /** Returns the advice for what the supervisor cannot run. */
   readonly advise: () => string
   readonly controls: RunControls
+  readonly diskRules: DiskRules
 }
 
 /** What a cluster on virtual time gets from its environment. */
 export interface Lockstep {
   readonly clock: Scheduler
   readonly supervisor: Supervisor
+  readonly diskRules: DiskRules
   /** Its `lost` aborts after `giveUp`. */
   readonly contact: ContactMonitor
   /** Ends the run without a verdict. @param reason a sentence about what the supervisor cannot run */
@@ -43,11 +47,13 @@ export interface Lockstep {
 /**
  * Builds and starts a supervisor, and returns the environment that runs on its clock. The cluster's `down` must close the
  * supervisor.
+ * @param hasRights whether a node could elsewhere make the calls that an ordinary container refuses
  * @throws EnvironmentError if this host cannot run the supervisor
  */
 export const lockstepEnvironment = async (
-  { seed, timeLimitS, advise, controls }: LockstepRun,
+  { seed, timeLimitS, advise, controls, diskRules }: LockstepRun,
   createCluster: (lockstep: Lockstep, request: ClusterRequest) => RunningCluster,
+  hasRights: (node: string) => boolean = () => true,
 ): Promise<Environment> => {
   const executable = await ensureSupervisor()
   const clock = new Scheduler(seconds(timeLimitS + OVERTIME_S), MAX_EVENTS_PER_SECOND)
@@ -68,7 +74,13 @@ export const lockstepEnvironment = async (
       }),
     up: async (request) => {
       const { traceFile, branch, stop } = controls
-      const options = { executable, seed, traceFile }
+      const differences = new Differences(hasRights, advise)
+      const options = {
+        executable,
+        seed,
+        traceFile,
+        onDifference: differences.add.bind(differences),
+      }
       const supervisor = await clock.standStill(Supervisor.start(clock, options))
       const { signal } = request
       if (signal.aborted) supervisor.limitTurns(signal.reason)
@@ -76,7 +88,8 @@ export const lockstepEnvironment = async (
       const onBranch = (listener: (seed: number) => void): void =>
         void (branch && clock.at(branch.atNs, () => listener(branch.seed)))
       onBranch((other) => supervisor.reseed(other))
-      const cluster = createCluster({ clock, supervisor, contact, giveUp, onBranch }, request)
+      const lockstep = { clock, supervisor, diskRules, contact, giveUp, onBranch }
+      const cluster = differences.attach(createCluster(lockstep, request))
       const visit = async (): Promise<void> => {
         const nodes = await supervisor.release()
         await stop?.visit({ nodes, saveLogs: (folder) => cluster.saveLogs(folder) })

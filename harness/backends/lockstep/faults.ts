@@ -12,7 +12,7 @@ import { DISK_ABILITIES } from './support.ts'
 
 export interface SupervisedFaultOptions extends Pick<ClusterRequest, 'needs'> {
   readonly seed: number
-  /** Returns a node's data folder as a path in the sandbox, without symbolic links. */
+  /** Returns a node's data folder as its processes see it, without symbolic links. */
   locateData(node: string): string
   /** Asks the tested system for its time; omit it if the system cannot report it. */
   readonly askTime?: Clocks['ask']

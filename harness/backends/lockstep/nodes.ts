@@ -2,11 +2,13 @@
 import type { Clock } from '../../base/clock.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
+import type { DiskRules } from './disks.ts'
 import type { Supervisor } from './supervisor.ts'
 
 export interface SupervisedNodes {
   readonly supervisor: Supervisor
   readonly clock: Clock
+  readonly diskRules: DiskRules
   /** The process trees of a node must start with the index of its name as their `node`. */
   readonly names: readonly string[]
   readonly processes: Pick<Processes, 'state'>

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -54,7 +55,39 @@ test.each([
   expect(plan).toMatchObject({
     argv,
     folder: '/schism/project',
-    passedVariables: ['BUG', 'RUBYLIB'],
+    variables: { passed: ['BUG', 'RUBYLIB'] },
   })
   expect(plan.mounts).toContainEqual([cwd, '/schism/project'])
+})
+
+test('a program gets the variables of the modules that it imports, and the others are listed', () => {
+  const { cwd, shell } = createUser('al', 'a')
+  const modules = {
+    'node/main.sh': '. ../lib/settings.sh',
+    'lib/settings.sh': '. deep/mode.sh',
+    'lib/deep/mode.sh': 'echo $MODE',
+    'tools/other.sh': 'echo $TOKEN',
+  }
+  for (const [path, text] of Object.entries(modules)) {
+    mkdirSync(dirname(join(cwd, path)), { recursive: true })
+    writeFileSync(join(cwd, path), text)
+  }
+  const { variables } = planProgramSandbox(['node/main.sh'], cwd, {
+    ...shell,
+    MODE: '1',
+    TOKEN: '2',
+  })
+  expect(variables).toEqual({ passed: ['MODE', 'RUBYLIB'], withheld: ['BUG', 'TOKEN'] })
+})
+
+test.each(['address', 'thread'])('a program runs with -fsanitize=%s', async (sanitizer) => {
+  const { cwd, shell } = createUser('al', 'a')
+  writeFileSync(join(cwd, 'main.c'), 'int puts(const char *); int main(void) { puts("ok"); }')
+  execFileSync('cc', [`-fsanitize=${sanitizer}`, '-o', 'main', 'main.c'], { cwd })
+  const plan = planProgramSandbox(['./main'], cwd, shell)
+  const mounts = plan.mounts.filter(([source, target]) => source !== target)
+  expect(await runSupervised(plan.argv, { ...plan, mounts })).toMatchObject({
+    output: 'ok\n',
+    exit: 0,
+  })
 })

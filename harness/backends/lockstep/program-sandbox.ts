@@ -3,18 +3,10 @@
  * change what a runtime allocates. So the project and the home folder are always at the same paths, and the program gets only the
  * variables that it may need. The same seed then gives the same bytes in another folder, for another user and in another shell.
  */
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
-import {
-  basename,
-  delimiter,
-  dirname,
-  extname,
-  isAbsolute,
-  join,
-  relative,
-  resolve,
-} from 'node:path'
+import { existsSync, readdirSync, realpathSync } from 'node:fs'
+import { basename, delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { isFile } from '../../base/platform.ts'
+import { chooseVariables, type ProgramVariables } from './program-variables.ts'
 
 const PROJECT_FOLDER = '/schism/project'
 const HOME_FOLDER = '/schism/home'
@@ -27,14 +19,6 @@ const SYSTEM_PATH = ['/usr/local/bin', '/usr/bin', '/bin']
 const RUNTIMES = 'node bun deno python python3 ruby java bb dotnet erl elixir perl php lua'.split(
   ' ',
 )
-const SOURCE_FILE = /\.(py|rb|[cm]?[jt]s|go|java|class|clj|exs?|erl|pl|php|lua|sh)$/
-/** Variables that tell a runtime where its libraries are, or how to run. */
-const RUNTIME_VARIABLES =
-  /^(LD_LIBRARY_PATH|CLASSPATH|VIRTUAL_ENV|NODE_(PATH|OPTIONS|ENV)|JAVA_(HOME|TOOL_OPTIONS)|PYTHON(PATH|HOME)|RUBY(LIB|OPT)|GO(DEBUG|GC)|RUST_(LOG|BACKTRACE)|(GEM|BUNDLE|PYENV|RBENV|ASDF|DOTNET)_\w+)$/
-/** Variables of the user's session, which runtimes mention without needing them. */
-const SESSION_VARIABLES =
-  /^(_|CI|TERM|COLORTERM|SHELL|SHLVL|(OLD)?PWD|USER|LOGNAME|HOSTNAME|TMPDIR|TE?MP|EDITOR|DISPLAY|(LC|XDG|SSH|npm)_\w+)$/
-const MAX_SEARCHED_FILES = 200
 
 export const FIXED_VARIABLES = {
   LANG: 'C.UTF-8',
@@ -45,6 +29,8 @@ export const FIXED_VARIABLES = {
   OPENSSL_ia32cap: '~0x4000000000000000:~0x40000',
   // Otherwise the first run would write .pyc files, and the second would differ from it.
   PYTHONDONTWRITEBYTECODE: '1',
+  // AddressSanitizer objects to LD_PRELOAD, and its search for leaks needs ptrace.
+  ASAN_OPTIONS: 'verify_asan_link_order=0:detect_leaks=0',
 }
 
 export interface ProgramSandbox {
@@ -53,10 +39,7 @@ export interface ProgramSandbox {
   readonly folder: string
   /** Pairs of a path on the host and its path in the sandbox. */
   readonly mounts: readonly (readonly [string, string])[]
-  /** The names of the variables that come from the user's environment. */
-  readonly passedVariables: readonly string[]
-  /** Whether the program's files mention Antithesis. Only then does it get the variable of the SDKs. */
-  readonly hasSdk: boolean
+  readonly variables: ProgramVariables
 }
 
 const isInside = (path: string, folder: string): boolean => !relative(folder, path).startsWith('..')
@@ -80,9 +63,10 @@ export const planProgramSandbox = (
   // A relative path must stay valid, so the working folder moves only with the project.
   const hasRelativePath = argv.some((word) => !isAbsolute(word) && existsSync(resolve(cwd, word)))
   const folder = isInside(cwd, project) || hasRelativePath ? cwd : project
-  const contents = listSourceFiles(program, argv, cwd).map((file) => readFileSync(file))
-  const passedVariables = listNeededVariables(contents, shell)
-  const passed = passedVariables.map((name) => [name, shell[name]!])
+  const folders = [cwd, ...argv.map((word) => resolve(cwd, word)).filter(existsSync)]
+  const fixed = ['PATH', ...Object.keys(FIXED_VARIABLES)]
+  const variables = chooseVariables({ program, folders, project }, shell, fixed)
+  const passed = variables.passed.map((name) => [name, shell[name]!])
   const path = reducePath(shell.PATH ?? '', argv)
   // A relative link out of the project, as from `npm install FOLDER`, would break if it moved with the project.
   const linked = argv.filter((word) => isLinkOutOf(project, resolve(cwd, word)))
@@ -102,8 +86,7 @@ export const planProgramSandbox = (
     },
     folder: move(folder),
     mounts: [...listHostFolders(mentioned).map((one) => [one, one] as const), ...moved],
-    passedVariables,
-    hasSdk: contents.some((bytes) => bytes.includes('antithesis')),
+    variables,
   }
 }
 
@@ -150,45 +133,4 @@ const reducePath = (path: string, argv: readonly string[]): readonly string[] =>
     folders.find((folder) => isFile(join(folder, name))),
   )
   return [...new Set([...folders.filter((folder) => providers.includes(folder)), ...SYSTEM_PATH])]
-}
-
-/**
- * Lists the variables of runtimes, and those whose names occur in the program. Dropping `BUG=1` from
- * `BUG=1 schism test --program …` would test something else than the user thinks.
- */
-const listNeededVariables = (contents: readonly Buffer[], shell: NodeJS.ProcessEnv) => {
-  const isMentioned = (name: string): boolean => contents.some((bytes) => bytes.includes(name))
-  const isFixed = (name: string): boolean =>
-    ['PATH', ...Object.keys(FIXED_VARIABLES)].includes(name)
-  return Object.keys(shell)
-    .filter((name) => !isFixed(name) && !SESSION_VARIABLES.test(name))
-    .filter((name) => RUNTIME_VARIABLES.test(name) || isMentioned(name))
-    .toSorted()
-}
-
-const listFiles = (folder: string, matches: (name: string) => boolean): readonly string[] =>
-  statSync(folder, { throwIfNoEntry: false })?.isDirectory()
-    ? readdirSync(folder)
-        .filter(matches)
-        .map((name) => join(folder, name))
-        .filter(isFile)
-        .slice(0, MAX_SEARCHED_FILES)
-    : []
-
-/**
- * The program's file, and the files of the same language beside it. For a command such as `python3 -m node`, the sources in the
- * working folder and in the folders that it names.
- */
-const listSourceFiles = (
-  program: string | undefined,
-  argv: readonly string[],
-  cwd: string,
-): readonly string[] => {
-  if (program === undefined)
-    return [cwd, ...argv.map((word) => resolve(cwd, word)).filter(existsSync)].flatMap((folder) =>
-      listFiles(folder, (name) => SOURCE_FILE.test(name)),
-    )
-  const file = realpathSync(program)
-  if (extname(file) === '') return [file]
-  return [file, ...listFiles(dirname(file), (name) => extname(name) === extname(file))]
 }

@@ -30,6 +30,14 @@ const locateInSandbox = (node: string): string => `${DATA_FOLDER}/${node}`
 /** The file is outside the node's data folder, so that disk faults do not affect it. */
 const locateSdkFile = (node: string): string => `/tmp/${node}.assertions.jsonl`
 
+const announceVariables = ({ variables }: ProgramSandbox, { progress }: ClusterRequest): void => {
+  const { passed, withheld } = variables
+  if (withheld.length === 0) return
+  const gets =
+    passed.length === 0 ? 'none of your variables' : `only ${passed.join(', ')} of your variables`
+  progress(`the program gets ${gets}; to pass another, start its command with "env NAME=VALUE"`)
+}
+
 const createCluster = (
   program: ProgramRun,
   lockstep: Lockstep,
@@ -42,13 +50,14 @@ const createCluster = (
     { ...request, seed: program.seed, locateData: locateInSandbox },
   )
   const sandbox = planProgramSandbox(program.argv)
+  announceVariables(sandbox, request)
   const host = new LockstepHost(
     lockstep,
     sandbox,
     program.argv[0]!,
     names,
     faults.disks,
-    request.hasAssertions === true && sandbox.hasSdk,
+    request.hasAssertions === true,
   )
   const cluster = createProgramCluster(program, request, host)
   const processes = cluster.processes!
@@ -80,7 +89,8 @@ class LockstepHost implements ProgramHost {
     this.contact = lockstep.contact
     this.facts = {
       cluster: 'made of processes on virtual time',
-      'variables passed to the program': sandbox.passedVariables.join(', ') || 'none',
+      'variables passed to the program': sandbox.variables.passed.join(', ') || 'none',
+      'variables withheld from the program': sandbox.variables.withheld.join(', ') || 'none',
     }
     for (const [source, target] of sandbox.mounts) lockstep.supervisor.bind(source, target)
   }
@@ -95,6 +105,10 @@ class LockstepHost implements ProgramHost {
 
   locateData(node: string): string {
     return this.lockstep.supervisor.toHostPath(locateInSandbox(node))
+  }
+
+  changeFiles(change: () => void): void {
+    this.lockstep.supervisor.changeFiles(change)
   }
 
   locateAssertions(node: string): string {

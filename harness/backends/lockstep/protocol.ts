@@ -21,11 +21,13 @@ type Values<F extends Fields> = { readonly [Name in keyof F]: FieldTypes[F[Name]
 const NODE = { node: 'node' } as const
 const LINK = { from: 'node', to: 'node' } as const
 const TREE = { tree: 'tree' } as const
+const DEAD_END = { step: 'integer', program: 'integer', address: 'integer' } as const
 
 export const COMMANDS = {
   run: { limit: 'integer' },
   advance: { time: 'integer' },
   reseed: { seed: 'integer' },
+  avoid_dead_end: DEAD_END,
   bind: { source: 'text', target: 'text' },
   start: { id: 'integer', ...NODE, folder: 'text', argv: 'texts', env: 'texts' },
   input: { ...TREE, bytes: 'bytes' },
@@ -37,14 +39,23 @@ export const COMMANDS = {
   set_offset: { ...NODE, offset: 'integer' },
   set_drift: { ...NODE, rate: 'integer' },
   set_strobe: { ...NODE, offset: 'integer', period: 'integer' },
-  create_jail: { ...NODE, hostname: 'text', image: 'text', user: 'integer', group: 'integer' },
+  create_jail: {
+    ...NODE,
+    hostname: 'text',
+    image: 'text',
+    user: 'integer',
+    group: 'integer',
+    hasInit: 'flag',
+    memory: 'integer',
+  },
   mount: { ...NODE, source: 'text', target: 'text' },
   write_file: { ...NODE, path: 'text', mode: 'integer', content: 'bytes' },
-  renew_ipc: NODE,
+  add_host_name: { ...NODE, name: 'text' },
   cut_link: { ...LINK, isOn: 'flag' },
   hold_link: { ...LINK, isOn: 'flag' },
   delay_link: { ...LINK, delay: 'integer', jitter: 'integer', distribution: 'integer' },
-  add_disk: { ...NODE, folder: 'text' },
+  disturb_link: { ...LINK, kind: 'integer', rate: 'integer', extent: 'integer' },
+  add_disk: { ...NODE, folder: 'text', rules: 'integer' },
   stall_disk: { ...NODE, isOn: 'flag' },
   fail_disk: { ...NODE, isOn: 'flag' },
   fill_disk: { ...NODE, isOn: 'flag' },
@@ -59,7 +70,11 @@ export const QUESTIONS = {
   list_processes: [TREE, { firstPid: 'integer', isPaused: 'flag', lines: 'text' }],
   read_clock: [NODE, { offset: 'integer' }],
   read_link: [LINK, { isCut: 'flag', dropped: 'integer', held: 'integer' }],
-  echo: [LINK, { roundTrip: 'integer' }],
+  echo: [LINK, { roundTrip: 'integer', answers: 'integer' }],
+  count_packets: [
+    { ...LINK, kind: 'integer' },
+    { packets: 'integer', touched: 'integer' },
+  ],
   list_connections: [{ ...LINK, resets: 'flag' }, { lines: 'text' }],
   probe_disk: [
     { ...NODE, size: 'integer' },
@@ -79,6 +94,8 @@ export const EVENTS = {
   output: { ...TREE, fd: 'integer', bytes: 'bytes' },
   backlog: { ...TREE, size: 'integer' },
   stuck: { ...TREE, reason: 'text' },
+  difference: { ...TREE, kind: 'text', cause: 'text', text: 'text' },
+  dead_end: DEAD_END,
   crash: TREE,
   exit: { ...TREE, code: 'integer' },
 } as const satisfies Record<string, Fields>

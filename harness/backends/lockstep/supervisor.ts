@@ -2,12 +2,12 @@
  * Starts the supervisor and speaks its protocol (`protocol.ts`). schism and the supervisor take turns on one virtual
  * clock: schism runs its events for an instant, and then lets the process trees run until its next event or their next output.
  */
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
-import { constants } from 'node:os'
+import { constants, totalmem } from 'node:os'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { StoppedNode } from '../controls.ts'
 import type { Companion, Scheduler } from '../shared/simulated/scheduler.ts'
 import { mapHostPids } from './host-pids.ts'
+import { type Batch, type FileChange, Journal } from './journal.ts'
 import {
   type Answer,
   type Command,
@@ -17,10 +17,10 @@ import {
   encodeMessage,
   isQuestion,
   type Message,
-  MessageReader,
   type Question,
   type QuestionArguments,
 } from './protocol.ts'
+import { SupervisorProcess } from './supervisor-process.ts'
 
 export interface SupervisorOptions {
   /** The result of `ensureSupervisor`. */
@@ -30,6 +30,29 @@ export interface SupervisorOptions {
   readonly spinLimitMs?: number
   /** The file that gets one line for each step: the time, the process tree, the thread, the call, and the digest so far. */
   readonly traceFile?: string | undefined
+  /** Is called at the virtual time at which a process tree meets a difference from Linux. */
+  onDifference?(difference: Difference): void
+}
+
+/** A row of `supervisor/differences.def` that a process tree has met. */
+export interface Difference {
+  /** The owner of the process tree, or `clients`. */
+  readonly node: string
+  readonly kind: 'REFUSED' | 'FORBIDDEN' | 'OPTIONAL' | 'PRETENDED'
+  /** What the program has done, usually a call with its arguments. */
+  readonly cause: string
+  readonly text: string
+}
+
+export interface JailSettings {
+  /** The folder with its files. Without one, the jail has those of the sandbox. */
+  readonly image?: string
+  readonly user?: number
+  readonly group?: number
+  /** Whether signals end process 1 as they end any other process. */
+  readonly hasInit?: boolean
+  /** The limit in bytes. */
+  readonly memory?: number
 }
 
 export interface TreeSpec {
@@ -66,6 +89,8 @@ export interface ProcessTree {
 }
 
 const SPIN_LIMIT_MS = 10_000
+/** The memory of the machine that a node sees. */
+const NODE_MEMORY = 8 * 2 ** 30
 /** Where the supervisor mounts the root folder of the process trees. */
 export const SANDBOX = '/sys'
 /** After an interrupt, a turn of the supervisor may take this long. */
@@ -89,43 +114,31 @@ export class Supervisor implements Companion {
   digest = ''
   /** How many system calls the scheduler has counted. */
   steps = 0
-  private readonly child: ChildProcessWithoutNullStreams
-  private readonly closed: Promise<void>
+  private child: SupervisorProcess
+  private readonly journal = new Journal()
+  /** The commands that lead a new supervisor past the dead ends so far. */
+  private readonly deadEnds: Buffer[] = []
+  /** While a new supervisor catches up, this gets its digests, and its other messages are dropped. */
+  private onRepeated: ((digest: string) => void) | undefined
   private readonly trees = new Map<number, { listener: TreeListener; backlogBytes: number }>()
   private readonly questions: ((answer: never) => void)[] = []
   private startedTrees = 0
   private readonly owners = new Map<number, NonNullable<TreeSpec['owner']>>()
   private readonly released: { readonly tree: number; readonly pid: number }[] = []
   private commands: Buffer[] = []
-  private errors = ''
   /** The supervisor's clock. It lags behind while all threads sleep, and may be a few µs ahead after a turn. */
   private time = 0
   /** No thread runs before this time, unless a command wakes it. */
   private nextWake = 0
   private waiter: { resolve(): void; reject(error: Error): void } | undefined
   private failure: Error | undefined
+  private onClose = (): void => {}
 
   private constructor(
     private readonly scheduler: Scheduler,
-    { executable, seed, spinLimitMs = SPIN_LIMIT_MS, traceFile }: SupervisorOptions,
+    private readonly options: SupervisorOptions,
   ) {
-    const argv = [`${seed}`, `${spinLimitMs}`, ...(traceFile === undefined ? [] : [traceFile])]
-    // In a process group of its own, it does not get the user's Ctrl-C, so the run can still end in order.
-    this.child = spawn(executable, argv, { detached: true, env: {} })
-    // A failed write means that the supervisor has ended, which `close` reports.
-    this.child.stdin.on('error', () => {})
-    const reader = new MessageReader((message) => this.receive(message))
-    this.child.stdout.on('data', (bytes: Buffer) => reader.receive(bytes))
-    this.child.stderr.setEncoding('utf8').on('data', (text) => (this.errors += text))
-    this.child.on('error', ({ message }) => (this.errors += message))
-    this.closed = new Promise((resolve) => {
-      this.child.on('close', (code, signal) => {
-        const why = this.errors.trim() || `it ended with ${signal ?? `exit code ${code}`}`
-        this.failure ??= new EnvironmentError(`the supervisor failed: ${why}`)
-        this.waiter?.reject(this.failure)
-        resolve()
-      })
-    })
+    this.child = this.spawn()
   }
 
   /**
@@ -139,9 +152,15 @@ export class Supervisor implements Companion {
     return supervisor
   }
 
-  /** Converts a path in the sandbox to a path under which this process can reach the file. */
+  /** Converts a path in the sandbox to a path under which this process can reach the file. It changes at a dead end. */
   toHostPath(path: string): string {
     return `/proc/${this.child.pid}/root${SANDBOX}${path}`
+  }
+
+  /** Runs a change of the sandbox's files now, and again for each new supervisor. It must call `toHostPath` itself. */
+  changeFiles(change: FileChange): void {
+    change()
+    this.journal.add(change)
   }
 
   /** Shows a file or folder of the host to the process trees. */
@@ -149,9 +168,10 @@ export class Supervisor implements Companion {
     this.send('bind', { source, target })
   }
 
-  /** @param image the folder with its files; without one, it has those of the sandbox */
-  createJail(node: number, hostname: string, { image = '', user = 0, group = 0 } = {}): void {
-    this.send('create_jail', { node, hostname, image, user, group })
+  createJail(node: number, hostname: string, settings: JailSettings = {}): void {
+    const memory = Math.min(NODE_MEMORY, Math.floor(totalmem() / 2))
+    const defaults = { image: '', user: 0, group: 0, hasInit: true, memory }
+    this.send('create_jail', { node, hostname, ...defaults, ...settings })
   }
 
   /** Sets how far the wall clock of a node is ahead. */
@@ -200,7 +220,7 @@ export class Supervisor implements Companion {
     this.scheduler.companion = undefined
     this.send('release', {})
     await this.run(0)
-    const hostPids = mapHostPids(this.child.pid!)
+    const hostPids = mapHostPids(this.child.pid)
     const folders = new Map([...this.owners.values()].map(({ name, folder }) => [name, folder]))
     return [...folders].map(([name, folder]) => ({
       name,
@@ -218,21 +238,21 @@ export class Supervisor implements Companion {
     const timer = setInterval(() => {
       if (last !== undefined && last === this.waiter) {
         this.failure ??= reason
-        this.child.kill('SIGKILL')
+        this.child.kill()
       }
       last = this.waiter
     }, PATIENCE_MS).unref()
-    void this.closed.then(() => clearInterval(timer))
+    this.onClose = () => clearInterval(timer)
   }
 
   /** Kills all process trees and removes the sandbox. Returns what the supervisor has printed, which is nothing if all is well. */
   async close(): Promise<string> {
     this.scheduler.companion = undefined
     // A supervisor that is in the middle of a run does not read its input.
-    if (this.waiter === undefined) this.child.stdin.end()
-    else this.child.kill('SIGKILL')
-    await this.closed
-    return this.errors
+    if (this.waiter === undefined) this.child.endInput()
+    else this.child.kill()
+    await this.child.closed
+    return this.child.errors
   }
 
   /** Queues a command. It goes out with the next `run`. */
@@ -251,15 +271,55 @@ export class Supervisor implements Companion {
   private async run(limit: number): Promise<void> {
     if (this.failure !== undefined) throw this.failure
     this.send('run', { limit })
-    this.child.stdin.write(Buffer.concat(this.commands))
+    const batch: Batch = { commands: Buffer.concat(this.commands) }
     this.commands = []
+    this.journal.add(batch)
+    this.child.write(batch.commands)
     await new Promise<void>((resolve, reject) => {
       this.waiter = { resolve, reject }
     })
+    batch.digest = this.digest
+  }
+
+  private spawn(): SupervisorProcess {
+    const { executable, seed, spinLimitMs = SPIN_LIMIT_MS, traceFile } = this.options
+    const argv = [`${seed}`, `${spinLimitMs}`, ...(traceFile === undefined ? [] : [traceFile])]
+    const child = new SupervisorProcess(executable, argv, (message) => this.receive(message))
+    void child.closed.then((why) => {
+      if (child === this.child) this.fail(new EnvironmentError(`the supervisor failed: ${why}`))
+    })
+    return child
+  }
+
+  private fail(error: Error): void {
+    this.failure ??= error
+    this.waiter?.reject(this.failure)
+    this.onClose()
+  }
+
+  /** Replaces a supervisor that is at a dead end with one that has run the same commands, and knows the way out. */
+  private async startAgain(): Promise<void> {
+    const child = this.spawn()
+    this.child = child
+    child.write(Buffer.concat(this.deadEnds))
+    const send = (batches: readonly Batch[]) =>
+      new Promise<readonly string[]>((resolve) => {
+        const digests: string[] = []
+        this.onRepeated = (digest) => digests.push(digest) === batches.length && resolve(digests)
+        child.write(Buffer.concat(batches.map(({ commands }) => commands)))
+      })
+    const unfinished = await this.journal.replay(send)
+    this.onRepeated = undefined
+    if (unfinished !== undefined) return child.write(unfinished.commands)
+    const reason =
+      'a thread spins without a system call, and the run did not repeat exactly up to there'
+    this.fail(new EnvironmentError(reason, 'abandoned'))
   }
 
   private receive({ name, time, values }: Message): void {
-    if (isQuestion(name)) {
+    if (this.onRepeated !== undefined && name !== 'dead_end') {
+      if (name === 'done') this.onRepeated(values.digest as string)
+    } else if (isQuestion(name)) {
       const resolve = this.questions.shift()!
       this.at(time, () => resolve(values as never))
     } else this.handlers[name](values as never, time)
@@ -273,6 +333,15 @@ export class Supervisor implements Companion {
       this.digest = digest
       this.waiter!.resolve()
       this.waiter = undefined
+    },
+    dead_end: (place) => {
+      this.deadEnds.push(...encodeMessage('avoid_dead_end', place))
+      this.startAgain().catch((error: Error) => this.fail(error))
+    },
+    difference: ({ tree, kind, cause, text }, time) => {
+      const node = this.owners.get(tree)?.name ?? 'clients'
+      const difference = { node, kind: kind as Difference['kind'], cause, text }
+      this.at(time, () => this.options.onDifference?.(difference))
     },
     released: (process) => this.released.push(process),
     backlog: ({ tree, size }) => {

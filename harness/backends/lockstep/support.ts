@@ -38,11 +38,14 @@ const MAX_NODES = 200
 /** With one of these, the supervisor must follow the writes to the nodes' data folders. */
 export const DISK_ABILITIES: readonly Ability[] = ['volume', 'disk-rate', 'breakpoint']
 
-/** The supervisor carries the connections of servers as streams, so it has no faults on single packets. */
+/** The supervisor carries TCP as streams, so it can neither corrupt a packet nor limit the bandwidth. */
 const serverAbilities: readonly Ability[] = [
   'partition',
   'hold',
+  'loss',
   'delay',
+  'duplicate',
+  'reorder',
   'reset',
   'processes',
   'signals',
@@ -71,11 +74,9 @@ export const refuseClockScope = (scope: ClockScope): string | undefined =>
     : undefined
 
 const refuseServers = ({ target, nodes }: Demand): string | undefined => {
-  const { spec, system, source } = target
+  const { spec, system } = target
   if (spec.userSystem === undefined)
     return LOCKSTEP_SYSTEMS.includes(spec.system) ? undefined : refuseTarget(target)
-  if (source?.protocol === 'stdio')
-    return 'cannot be combined with --client stdio, because the clients cannot reach the host'
   const members = [...system.members(nodes ?? system.sizes.default), ...(system.helpers ?? [])]
   const network = system.network?.(members)
   if (network?.ipv6) return 'cannot give nodes IPv6 addresses'

@@ -6,7 +6,7 @@ import { BrokenClient } from '../../../base/errors.ts'
 import type { Clients, OpenClient, Session, SetupRequest } from '../../../plugin/client.ts'
 import type { DataType } from '../../../plugin/data-types.ts'
 import type { Lockstep } from '../environment.ts'
-import { FIXED_VARIABLES, listHostFolders } from '../program-sandbox.ts'
+import { FIXED_VARIABLES, listHostFolders, type ProgramSandbox } from '../program-sandbox.ts'
 import type { ClientNews, GuestMethods, HostMethods, Layout } from './guest.ts'
 import { NodeLog } from './log.ts'
 import { Rpc } from './rpc.ts'
@@ -30,6 +30,8 @@ export interface ClientProgram {
   readonly code: string
   /** The folders in which the system's drivers are installed. */
   readonly drivers: readonly string[]
+  /** What the clients see of the user's project, if they are the user's own. */
+  readonly sandbox: ProgramSandbox | undefined
 }
 
 export class GuestClients {
@@ -48,15 +50,20 @@ export class GuestClients {
     methods: Omit<HostMethods, 'news'>,
   ) {
     const node = layout.nodes.length + layout.helpers.length
-    mkdirSync(supervisor.toHostPath(dirname(PROGRAM)), { recursive: true })
-    writeFileSync(supervisor.toHostPath(PROGRAM), program.code)
-    for (const folder of program.drivers) supervisor.bind(folder, `${DRIVERS}/${basename(folder)}`)
-    for (const folder of listHostFolders([process.execPath])) supervisor.bind(folder, folder)
+    supervisor.changeFiles(() => {
+      mkdirSync(supervisor.toHostPath(dirname(PROGRAM)), { recursive: true })
+      writeFileSync(supervisor.toHostPath(PROGRAM), program.code)
+    })
+    const { mounts = [], env = FIXED_VARIABLES, folder = '/' } = program.sandbox ?? {}
+    for (const driver of program.drivers) supervisor.bind(driver, `${DRIVERS}/${basename(driver)}`)
+    const hostFolders = listHostFolders([process.execPath]).map((path) => [path, path] as const)
+    const sources = new Map([...hostFolders, ...mounts].map(([source, target]) => [target, source]))
+    for (const [target, source] of sources) supervisor.bind(source, target)
     supervisor.createJail(node, 'clients')
     this.log = new NodeLog(clock)
     const argv = [process.execPath, ...NODE_FLAGS, PROGRAM, JSON.stringify(layout)]
     const tree = supervisor.startTree(
-      { node, argv, env: FIXED_VARIABLES, folder: '/' },
+      { node, argv, env, folder },
       {
         onOutput: (fd, bytes) => this.receive(fd, bytes),
         onStuck: (reason) => giveUp(`a client ${reason}`),

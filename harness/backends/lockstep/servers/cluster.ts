@@ -97,7 +97,8 @@ class ServerCluster {
   }
 
   private readAssertions(node: string, { root }: Jail): void {
-    if (this.request.hasAssertions) readSdkFile(this.assertions, node, root + SDK_FILE)
+    const file = this.lockstep.supervisor.toHostPath(root + SDK_FILE)
+    if (this.request.hasAssertions) readSdkFile(this.assertions, node, file)
   }
 
   private describe(): RunningCluster {

@@ -13,23 +13,34 @@ import { describeEngine, openEngine } from '../../shared/engine/engine.ts'
 import type { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { readVersions } from '../../shared/versions.ts'
 import { type LockstepRun, lockstepEnvironment } from '../environment.ts'
+import { planProgramSandbox } from '../program-sandbox.ts'
 import { refuseSettings } from '../support.ts'
 import { type ClusterPlan, createServerCluster } from './cluster.ts'
 import { bundleSystem } from './guest-bundle.ts'
 import { ensureImageFiles, prepareImagesOnce } from './image-files.ts'
-import { addressOf, hasAntithesisSdk, type JailPlan } from './jail.ts'
+import { addressOf, type JailPlan } from './jail.ts'
 import { START } from './log.ts'
 
 /** @throws EnvironmentError if the container engine does not answer */
 export const lockstepServerEnvironment = async (
   source: SystemSource,
+  isUsersOwn: boolean,
   run: LockstepRun,
 ): Promise<Environment> => {
   const { seed } = run
   await describeEngine(openEngine())
   let plan: ClusterPlan
-  const environment = await lockstepEnvironment(run, (lockstep, request) =>
-    createServerCluster(lockstep, request, plan),
+  const hasRights = (node: string): boolean =>
+    plan.jails.some(({ peer, spec }) => peer.name === node && spec.settings?.capabilities?.length)
+  // A user's own clients may start programs of the project. The home folder stays at its path, because the drivers take its place.
+  const hasOwnClients = source.protocol === 'stdio' || (isUsersOwn && source.data === undefined)
+  const { HOME: _, ...shell } = process.env
+  const words = source.command?.split(/\s+/) ?? []
+  const sandbox = hasOwnClients ? planProgramSandbox(words, process.cwd(), shell) : undefined
+  const environment = await lockstepEnvironment(
+    run,
+    (lockstep, request) => createServerCluster(lockstep, request, plan),
+    hasRights,
   )
   const prepare = async (request: ClusterRequest): Promise<void> => {
     const main = join(import.meta.dirname, `guest${extname(import.meta.filename)}`)
@@ -37,7 +48,11 @@ export const lockstepServerEnvironment = async (
     const drivers = new Set<string>()
     for (const { packages } of request.system.drivers ?? [])
       drivers.add(await installNpmPackages(packages, request))
-    plan = { program: { code, drivers: [...drivers] }, seed, jails: await planJails(request) }
+    plan = {
+      program: { code, drivers: [...drivers], sandbox },
+      seed,
+      jails: await planJails(request),
+    }
   }
   return {
     ...environment,
@@ -50,7 +65,7 @@ export const lockstepServerEnvironment = async (
 }
 
 const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> => {
-  const { system, options } = request
+  const { system, options } = withSdkOutput(request)
   const members = [...system.members(request.nodes), ...(system.helpers ?? [])]
   const engine = openEngine()
   const images = await prepareImagesOnce(engine, request, members)
@@ -70,12 +85,7 @@ const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> 
       async ([path, text]) => [path, typeof text === 'string' ? text : await text()] as const,
     )
     const image = await ensureImageFiles(engine, images.of(peer), request)
-    const plan = { peer, spec, image, files: await Promise.all(files) }
-    // A further variable changes a run on virtual time, so only servers with an SDK get it.
-    const hasSdk = request.hasAssertions === true && hasAntithesisSdk(plan)
-    jails.push(
-      hasSdk ? { ...plan, spec: withSdkOutput(request).system.spec(peer, peers, options) } : plan,
-    )
+    jails.push({ peer, spec, image, files: await Promise.all(files) })
   }
   return jails
 }

@@ -107,7 +107,7 @@ test("disk faults act on the image's volume if no shared volume or tmpfs is in i
     { name: 'shared', to: '/database' },
   ]
   const { jail } = await startJail({ settings: { volumes } })
-  expect(jail.locateDisk()).toBe('/schism/jails/0/root/data')
+  expect(jail.locateDisk()).toBe('/data')
 })
 
 const hasUserAttributesInMemory = release().localeCompare('6.6', 'en', { numeric: true }) >= 0

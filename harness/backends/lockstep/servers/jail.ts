@@ -15,7 +15,6 @@ import { EnvironmentError } from '../../../base/errors.ts'
 import type { NodeSpec } from '../../../plugin/container.ts'
 import type { Peer } from '../../../plugin/members.ts'
 import { chooseDataFolder } from '../../shared/data-folder.ts'
-import { SDK_VARIABLE } from '../../shared/node/sdk-writer.ts'
 import { DATA_FOLDER, FIXED_VARIABLES } from '../program-sandbox.ts'
 import { SANDBOX, type Supervisor, type TreeSpec } from '../supervisor.ts'
 import type { ImageFiles } from './image-files.ts'
@@ -32,13 +31,13 @@ export interface JailPlan {
 export interface Jail {
   /** Starts the node. With another `argv`, it runs a command beside the node. */
   readonly tree: TreeSpec
-  /** The node's root folder, as a path for this process. */
+  /** The node's root folder, as a path in the sandbox. */
   readonly root: string
-  /** The node's data folder, as a path for this process. */
+  /** The node's data folder, as a path in the sandbox. */
   readonly dataFolder: string | undefined
-  /** Returns the same folder as the node's processes reach it, as a path in the sandbox. @throws EnvironmentError */
+  /** Returns the same folder as the node's processes see it. @throws EnvironmentError */
   locateDisk(): string
-  /** Call this before each start. It drops what a container keeps in memory: tmpfs folders, /dev/shm and System V objects. */
+  /** Call this before each start. It empties what a container keeps in memory: tmpfs folders and /dev/shm. */
   boot(): void
 }
 
@@ -55,18 +54,19 @@ export const NO_DATA_FOLDER = 'it has no data folder; give it a volume that no o
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
-/** The address of the jail with this index, as in `supervisor/jails.h`. */
+/** The address of the jail with this index, as in `supervisor/network.h`. */
 export const addressOf = (index: number): string => `10.0.0.${index + 1}`
 
 /** The root folder of the jail with this index, as a path in the sandbox. */
 const locateRoot = (index: number): string => `/schism/jails/${index}/root`
 
 /** The calls are synchronous, because virtual time would pass while a thread pool works. */
-export const emptyFolder = (folder: string): void => {
-  for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true })
-}
+export const emptyFolder = (supervisor: Supervisor, path: string): void =>
+  supervisor.changeFiles(() => {
+    const folder = supervisor.toHostPath(path)
+    for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true })
+  })
 
-/** The supervisor would look for a relative path on the host. */
 const toAbsolute = (path: string): string => join('/', path)
 
 /** Returns the host's path of a file in an image, or undefined if it is missing or a link leads out of the image. */
@@ -104,14 +104,18 @@ const findUser = ({ spec, image }: JailPlan) => {
   return { uid: Number(uid), gid: Number(gid), home }
 }
 
+const listNames = ({ peer, spec }: JailPlan): readonly string[] => {
+  const { hostname = peer.name, aliases = [] } = spec.settings ?? {}
+  return [...new Set([hostname, peer.name, ...aliases])]
+}
+
 const formatHosts = (own: JailPlan, all: readonly JailPlan[]): string => {
   const extra = (own.spec.settings?.hosts ?? []).map((line) =>
     line.replace(/^([^:]*):(.*)/, '$2 $1'),
   )
-  const nodes = [own, ...all.filter((other) => other !== own)].map(({ peer, spec }) => {
-    const { hostname = peer.name, aliases = [] } = spec.settings ?? {}
-    return [peer.address, ...new Set([hostname, peer.name, ...aliases])].join(' ')
-  })
+  const nodes = [own, ...all.filter((other) => other !== own)].map((plan) =>
+    [plan.peer.address, ...listNames(plan)].join(' '),
+  )
   return ['127.0.0.1 localhost', ...extra, ...nodes, ''].join('\n')
 }
 
@@ -120,28 +124,6 @@ const chooseArgv = ({ spec: { argv, settings }, image }: JailPlan): readonly str
   return settings?.entryPoint === 'image'
     ? [...Entrypoint, ...(argv.length > 0 ? argv : Cmd)]
     : argv
-}
-
-/** Whether a file mentions the variable of Antithesis' SDKs, by its path in an unpacked image. */
-const filesWithSdk = new Map<string, boolean>()
-
-/** Whether a program that the node's command names has an Antithesis SDK compiled in, or is a script that uses one. */
-export const hasAntithesisSdk = (plan: JailPlan): boolean => {
-  const words = chooseArgv(plan).flatMap((word) => word.split(/[\s;&|'"]+/))
-  const folders = [findWorkingFolder(plan), ...DEFAULT_PATH.split(':')]
-  const paths = words.flatMap((word) => folders.map((folder) => resolve(folder, word)))
-  const mentionsSdk = (file: string | undefined): boolean => {
-    if (file === undefined || !lstatSync(file).isFile()) return false
-    if (!filesWithSdk.has(file)) {
-      const bytes = readFileSync(file)
-      filesWithSdk.set(file, bytes.includes(SDK_VARIABLE) || bytes.includes('antithesis'))
-    }
-    return filesWithSdk.get(file)!
-  }
-  return (
-    plan.files.some(([, text]) => text.includes(SDK_VARIABLE)) ||
-    paths.some((path) => mentionsSdk(findInImage(plan.image, path)))
-  )
 }
 
 const findWorkingFolder = ({ spec, image }: JailPlan): string =>
@@ -210,6 +192,11 @@ const requireDisk = (plan: JailPlan, all: readonly JailPlan[]): string => {
   return data
 }
 
+const createSource = (path: string, { source }: Mount): void => {
+  if (source === undefined) mkdirSync(path, { recursive: true })
+  else if (!existsSync(path)) cpSync(source, path, { recursive: true, verbatimSymlinks: true })
+}
+
 /** @param all the jails of the cluster, in the order of their indexes */
 export const createJail = (
   supervisor: Supervisor,
@@ -220,16 +207,15 @@ export const createJail = (
   const { hostname = peer.name } = spec.settings ?? {}
   const node = all.indexOf(plan)
   const { uid, gid, home } = findUser(plan)
-  supervisor.createJail(node, hostname, { image: image.folder, user: uid, group: gid })
+  const hasInit = spec.settings?.init === true
+  supervisor.createJail(node, hostname, { image: image.folder, user: uid, group: gid, hasInit })
+  for (const name of listNames(plan)) supervisor.send('add_host_name', { node, name })
 
   const data = findData(plan)
   const mounts = planMounts(plan, node, data)
-  for (const mount of mounts) {
-    const own = supervisor.toHostPath(mount.path)
-    if (mount.source === undefined) mkdirSync(own, { recursive: true })
-    else if (!existsSync(own))
-      cpSync(mount.source, own, { recursive: true, verbatimSymlinks: true })
-  }
+  supervisor.changeFiles(() => {
+    for (const mount of mounts) createSource(supervisor.toHostPath(mount.path), mount)
+  })
   const attach = (some: readonly Mount[]): void => {
     for (const { path, target } of some)
       supervisor.send('mount', { node, source: SANDBOX + path, target })
@@ -251,15 +237,13 @@ export const createJail = (
   const owner = { name: peer.name, folder: locateData(peer) }
   return {
     tree: { node, argv: chooseArgv(plan), env, folder, owner },
-    root: supervisor.toHostPath(locateRoot(node)),
-    dataFolder: data && supervisor.toHostPath(locateData(peer)),
-    locateDisk: () => resolve(locateRoot(node), `./${requireDisk(plan, all)}`),
+    root: locateRoot(node),
+    dataFolder: data && locateData(peer),
+    locateDisk: () => resolve('/', requireDisk(plan, all)),
     boot: () => {
-      for (const { path, isEmptied } of mounts)
-        if (isEmptied) emptyFolder(supervisor.toHostPath(path))
+      for (const { path, isEmptied } of mounts) if (isEmptied) emptyFolder(supervisor, path)
       // Emptying a folder also removes the mounts inside it, such as a file of settings.
       attach(mounts.filter((mount) => isNested(mount, mounts)))
-      supervisor.send('renew_ipc', { node })
     },
   }
 }
@@ -276,7 +260,7 @@ const writeFiles = (supervisor: Supervisor, plan: JailPlan, all: readonly JailPl
   const { hostname = plan.peer.name, texts = [], copies = [] } = plan.spec.settings ?? {}
   write('/etc/hosts', formatHosts(plan, all))
   write('/etc/hostname', `${hostname}\n`)
-  write('/etc/resolv.conf', '')
+  write('/etc/resolv.conf', 'nameserver 127.0.0.11\noptions ndots:0\n')
   write(`${findWorkingFolder(plan)}/`, '')
   for (const [path, text] of plan.files) write(path, text)
   for (const { to, text, mode } of texts) write(to, text, mode)

@@ -1,4 +1,4 @@
-/** Partitions, delays and resets on the links of the supervisor (`supervisor/links.c`). The evidence is read from there, too. */
+/** Partitions, delays, losses and resets on the links of the supervisor (`supervisor/links.c`). The evidence is read from there, too. */
 import { type Clock, milliseconds, sleep } from '../../../base/clock.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import type { Grudge, Network } from '../../../plugin/capabilities/network.ts'
@@ -13,6 +13,8 @@ import type { Supervisor } from '../supervisor.ts'
 import { addressOf } from './jail.ts'
 
 const DISTRIBUTIONS = ['uniform', 'normal', 'pareto']
+/** In the order of `supervisor/network.h`. */
+const PACKET_FAULTS: readonly Shaping['kind'][] = ['loss', 'duplicate', 'reorder']
 
 export class Links implements Network {
   private readonly all: readonly Link[]
@@ -56,6 +58,10 @@ export class Links implements Network {
     counts: (kind) =>
       Promise.all(
         (this.shaped.get(kind) ?? []).map(async (link) => {
+          if (kind !== 'hold') {
+            const question = { ...this.findEnds(link), kind: PACKET_FAULTS.indexOf(kind) }
+            return { link, ...(await this.supervisor.ask('count_packets', question)) }
+          }
           const { held } = await this.read(link)
           return { link, packets: held, touched: held }
         }),
@@ -67,20 +73,36 @@ export class Links implements Network {
   }
 
   private shape(links: readonly Link[], shaping: Shaping): void {
-    if (shaping.kind !== 'hold' && shaping.kind !== 'delay')
+    if (shaping.kind === 'corrupt' || shaping.kind === 'rate')
       throw new EnvironmentError(`--backend lockstep cannot shape links by ${shaping.kind}`)
     this.unshape(shaping.kind)
     this.shaped.set(shaping.kind, links)
     for (const link of links)
       if (shaping.kind === 'hold') this.set('hold_link', link, true)
-      else this.setDelay(link, shaping)
+      else if (shaping.kind === 'delay') this.setDelay(link, shaping)
+      else this.disturb(link, shaping.kind, shaping)
   }
 
   private unshape(kind: Shaping['kind']): void {
     for (const link of this.shaped.get(kind) ?? [])
       if (kind === 'hold') this.set('hold_link', link, false)
-      else this.setDelay(link, { ms: 0, jitterMs: 0, distribution: 'uniform' })
+      else if (kind === 'delay')
+        this.setDelay(link, { ms: 0, jitterMs: 0, distribution: 'uniform' })
+      else this.disturb(link, kind, { percent: 0 })
     this.shaped.delete(kind)
+  }
+
+  private disturb(
+    link: Link,
+    kind: Shaping['kind'],
+    { percent, burst = 1, gapMs }: { percent: number; burst?: number; gapMs?: number },
+  ): void {
+    this.supervisor.send('disturb_link', {
+      ...this.findEnds(link),
+      kind: PACKET_FAULTS.indexOf(kind),
+      rate: Math.round(percent * 10_000),
+      extent: gapMs === undefined ? burst : Math.round(milliseconds(gapMs)),
+    })
   }
 
   private setDelay(link: Link, delay: Omit<Extract<Shaping, { kind: 'delay' }>, 'kind'>): void {
@@ -97,9 +119,15 @@ export class Links implements Network {
     const ask = () => this.supervisor.ask('echo', this.findEnds(link))
     const trips = await Promise.all(Array.from({ length: count }, ask))
     const replies = trips
-      .map(({ roundTrip }) => roundTrip / 1e6)
-      .map((ms, sequence) => ({ sequence, ms, atMs: sequence * gapMs + ms }))
-      .filter(({ ms, atMs }) => ms >= 0 && atMs <= count * gapMs + waitMs)
+      .flatMap(({ roundTrip, answers }, sequence) => {
+        const ms = roundTrip / 1e6
+        return Array.from({ length: answers }, () => ({
+          sequence,
+          ms,
+          atMs: sequence * gapMs + ms,
+        }))
+      })
+      .filter(({ atMs }) => atMs <= count * gapMs + waitMs)
       .toSorted((a, b) => a.atMs - b.atMs)
     const tookMs = replies.length < count ? count * gapMs + waitMs : (replies.at(-1)?.atMs ?? 0)
     await sleep(this.clock, milliseconds(tookMs))

@@ -2,6 +2,7 @@
 import { constants } from 'node:os'
 import { expect, test } from 'vitest'
 import { seconds, sleep } from '../../../base/clock.ts'
+import type { Shaping } from '../../../plugin/capabilities/traffic.ts'
 import { withTwoNodes } from '../testing/two-nodes.ts'
 import { Links } from './links.ts'
 
@@ -110,26 +111,95 @@ test('an address without a jail is unreachable', async () => {
   expect(await runPair(client, 'pass')).toEqual([`${constants.errno.EHOSTUNREACH}`, ''])
 })
 
-test('a process tree that sends UDP to another jail is given up', async () => {
-  const send = 'socket.socket(type=socket.SOCK_DGRAM).sendto(b"x", ("10.0.0.2", 53))'
-  expect(await runPair(send, send)).toEqual([
-    expect.stringContaining('sends UDP to another node'),
-    '',
-  ])
+const UDP = `
+def udp(port=0):
+    s = socket.socket(type=socket.SOCK_DGRAM); s.bind(("", port)); s.settimeout(3); return s
+def drain(s): return list(iter(lambda: attempt(lambda: int(s.recv(9))), "TimeoutError"))
+`
+
+test('a datagram comes from the address of its sender, who gets the answer on the same port', async () => {
+  const client = `${UDP}s = udp(7); time.sleep(1); s.sendto(b"ping", ("10.0.0.2", 7)); print(s.recvfrom(9))`
+  const server = `${UDP}s = udp(7); data, peer = s.recvfrom(9); s.connect(peer); s.send(data + b"!"); print(peer)`
+  expect(await runPair(client, server)).toEqual(["(b'ping!', ('10.0.0.2', 7))", "('10.0.0.1', 7)"])
 })
 
-test('a process that changes its user sees itself as the owner of files', async () => {
-  const client =
-    'os.chown("/tmp", 7, 8); os.setgid(8); os.setuid(7); print(os.geteuid(), os.getgid(), os.stat("/tmp").st_uid)'
-  expect(await runPair(client, 'print(os.getuid())')).toEqual(['7 8 7', '0'])
+test('a broadcast and a multicast reach the sender and the other nodes', async () => {
+  const join = `${UDP}s = udp(7); own = socket.inet_aton(socket.gethostname() == "a" and "10.0.0.1" or "10.0.0.2")
+s.setsockopt(0, socket.IP_ADD_MEMBERSHIP, socket.inet_aton("239.1.1.1") + own)
+`
+  const send = `s.setsockopt(0, socket.IP_MULTICAST_IF, own); s.setsockopt(1, socket.SO_BROADCAST, 1); time.sleep(1)
+for n, host in enumerate(["239.1.1.1", "10.0.0.255", "239.2.2.2"]): s.sendto(b"%d" % n, (host, 7)); time.sleep(0.1)
+`
+  const print = 'print(drain(s))'
+  expect(await runPair(join + send + print, join + print)).toEqual(['[0, 1]', '[0, 1]'])
+})
+
+const hundred = Array.from({ length: 100 }, (_, index) => index)
+
+const receiveHundred = async (disturb: Parameters<typeof runPair>[2]): Promise<number[]> => {
+  const client = `${UDP}s = udp(); time.sleep(1)
+for n in range(100): s.sendto(b"%d" % n, ("10.0.0.2", 7)); time.sleep(0.001)`
+  return JSON.parse((await runPair(client, `${UDP}print(drain(udp(7)))`, disturb))[1])
+}
+
+test('a link loses, duplicates and reorders datagrams only if a fault says so', async () => {
+  const under = (shaping: Shaping) =>
+    receiveHundred(({ traffic }) => traffic.shape(A_TO_B, shaping))
+  expect(await receiveHundred(async () => {})).toEqual(hundred)
+  expect(await receiveHundred((links) => links.setGrudge({ b: ['a'] }))).toEqual([])
+  expect((await under({ kind: 'loss', percent: 30 })).length).toBeCloseTo(70, -1.5)
+  expect((await under({ kind: 'duplicate', percent: 30 })).length).toBeCloseTo(130, -1.5)
+  const reordered = await under({ kind: 'reorder', percent: 30, gapMs: 20 })
+  expect(reordered).not.toEqual(hundred)
+  expect(reordered.toSorted((a, b) => a - b)).toEqual(hundred)
+})
+
+test('the name server knows the nodes, in both directions', () =>
+  withTwoNodes(async ({ supervisor, names, run }) => {
+    for (const [node, name] of names.entries()) {
+      supervisor.createJail(node, name)
+      supervisor.send('add_host_name', { node, name: `${name}.test` })
+    }
+    const script = `const dns = new (require('dns').promises.Resolver)(); dns.setServers(['127.0.0.11'])
+      const answers = [dns.resolve4('B.test'), dns.reverse('10.0.0.1'), dns.resolve6('b.test'), dns.resolve4('c.test')]
+      Promise.all(answers.map((one) => one.catch(({ code }) => code))).then((all) => console.log(all.join()))`
+    supervisor.bind(process.execPath, '/node')
+    expect(await run('a', `/node -e "${script}"`)).toBe('10.0.0.2,a.test,ENODATA,ENOTFOUND')
+  }))
+
+test.each([
+  [
+    'SO_SNDTIMEO ends a connect',
+    't = socket.socket(); t.setsockopt(1, socket.SO_SNDTIMEO, bytes([2] + [0] * 15)); work = lambda: t.connect(("10.0.0.2", 80))',
+    'BlockingIOError 4.0',
+  ],
+  ['TCP_USER_TIMEOUT ends a write', 's.send(b"x")', 'TimeoutError 5.0'],
+  ['keepalives end a silence', 'pass', 'TimeoutError 6.0'],
+])('in a partition, %s', async (_, act, expected) => {
+  const client = `s = connect(); work = lambda: s.recv(1); s.setsockopt(1, socket.SO_KEEPALIVE, 1)
+for name, value in dict(USER_TIMEOUT=3000, KEEPIDLE=4, KEEPINTVL=1).items(): s.setsockopt(6, getattr(socket, "TCP_" + name), value)
+time.sleep(1.5); ${act}; print(attempt(work), now())`
+  const [output] = await runPair(client, 's = accept(); time.sleep(20)', async (links, wait) => {
+    await wait(1)
+    await links.setGrudge({ a: ['b'], b: ['a'] })
+  })
+  expect(output).toBe(expected)
+})
+
+test('a node has its address on eth0, and /proc lists its own sockets', async () => {
+  const client = `s = connect()
+print([name for _, name in socket.if_nameindex() if name == "eth0"], [line.split()[1:4] for line in open("/proc/net/tcp")][1:])`
+  const [output] = await runPair(client, 's = accept(); time.sleep(1)')
+  expect(output).toBe("['eth0'] [['0100000A:8000', '0200000A:0050', '01']]")
 })
 
 test('System V objects belong to one jail, and end with its restart', () =>
   withTwoNodes(async ({ supervisor, names, run }) => {
     for (const [index, name] of names.entries()) supervisor.createJail(index, name)
     const count = (node: 'a' | 'b') => run(node, 'tail -n +2 /proc/sysvipc/shm | wc -l')
-    await run('a', 'ipcmk --shmem 1')
+    const up = run('a', 'ipcmk --shmem 1; sleep 2')
+    await run('b', 'sleep 1')
     expect([await count('a'), await count('b')]).toEqual(['1', '0'])
-    supervisor.send('renew_ipc', { node: 0 })
+    await up
     expect(await count('a')).toBe('0')
   }))

@@ -124,11 +124,11 @@ export class ServerNode implements StartingNode {
   /** @throws EnvironmentError if the node runs, or has no data folder */
   wipe(): void {
     if (this.tree !== undefined) throw new EnvironmentError(`${this.name} runs`)
-    emptyFolder(this.requireDataFolder())
+    emptyFolder(this.context.supervisor, this.requireDataFolder())
   }
 
   isWiped(): boolean {
-    return readdirSync(this.requireDataFolder()).length === 0
+    return readdirSync(this.context.supervisor.toHostPath(this.requireDataFolder())).length === 0
   }
 
   /** Runs a command in the node's jail, and returns its output. @throws EnvironmentError if it fails, or the node is down */

@@ -17,7 +17,9 @@ static bool is_counted(const Thread *thread, const Breakpoint *breakpoint) {
   long call = thread->registers.orig_rax;
   if (breakpoint->call == ANY_CALL) return thread->faults.is_step;
   if (breakpoint->call == SYNC_CALL) return is_sync_call(thread);
-  if (!is_write_call(call) && call != SYS_sendto && call != SYS_sendmsg) return false;
+  if (call == SYS_io_submit) return breakpoint->call == WRITE_CALL;
+  bool sends = call == SYS_sendto || call == SYS_sendmsg || call == SYS_sendmmsg;
+  if (!is_write_call(call) && !sends && call != SYS_sendfile) return false;
 
   const Tree *tree = thread->process->tree;
   int copy = borrow(thread->process, argument(thread, 0));

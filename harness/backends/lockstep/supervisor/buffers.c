@@ -19,11 +19,21 @@ static size_t list_buffers(const Thread *thread, struct iovec buffers[IOV_MAX]) 
   case SYS_readv:
   case SYS_writev:
   case SYS_preadv:
-  case SYS_pwritev: break;
+  case SYS_pwritev:
+  case SYS_preadv2:
+  case SYS_pwritev2: break;
   default: buffers[0] = (struct iovec){(void *)argument(thread, 1), argument(thread, 2)}; return 1;
   }
   size_t count = message.msg_iovlen > IOV_MAX ? IOV_MAX : message.msg_iovlen;
   return peek(thread, (long)message.msg_iov, buffers, count * sizeof *buffers) ? count : 0;
+}
+
+/* Returns the offset that the call names, or -1 if it uses the position of the descriptor. */
+long find_position(const Thread *thread) {
+  long call = thread->registers.orig_rax;
+  bool has_offset = call == SYS_pread64 || call == SYS_preadv || call == SYS_preadv2 ||
+                    call == SYS_pwrite64 || call == SYS_pwritev || call == SYS_pwritev2;
+  return has_offset ? argument(thread, 3) : -1;
 }
 
 /* Returns how many bytes the call wants to read or write. */

@@ -2,7 +2,7 @@
  * Serves the commands and questions of protocol.def. Those for disks and breakpoints are in
  * faults.c.
  */
-#include "jails.h"
+#include "network.h"
 
 SERVE(run) {
   long next_wake = run_until(in.limit);
@@ -58,13 +58,14 @@ SERVE(set_strobe) { set_clock_strobe(in.node, in.offset, in.period); }
 
 ANSWER(read_clock) { out->offset = measure_clock_offset(in.node); }
 
-SERVE(create_jail) { create_jail(in.node, in.hostname, in.image, in.user, in.group); }
+SERVE(create_jail) {
+  create_jail(in.node,
+              (JailSettings){in.hostname, in.image, in.user, in.group, in.has_init, in.memory});
+}
 
 SERVE(mount) { mount_into_jail(in.node, in.source, in.target); }
 
 SERVE(write_file) { write_into_jail(in.node, in.path, in.mode, in.content); }
-
-SERVE(renew_ipc) { renew_ipc(in.node); }
 
 SERVE(cut_link) {
   Link *link = find_link(in.from, in.to);
@@ -86,6 +87,16 @@ SERVE(delay_link) {
   link->distribution = in.distribution;
 }
 
+SERVE(disturb_link) {
+  find_link(in.from, in.to)->faults[in.kind] = (PacketFault){in.rate, in.extent};
+}
+
+ANSWER(count_packets) {
+  const PacketFault *fault = &find_link(in.from, in.to)->faults[in.kind];
+  out->packets = fault->packets;
+  out->touched = fault->touched;
+}
+
 ANSWER(read_link) {
   const Link *link = find_link(in.from, in.to);
   out->is_cut = link->is_cut;
@@ -93,6 +104,6 @@ ANSWER(read_link) {
   out->held = link->held;
 }
 
-ANSWER(echo) { out->round_trip = measure_round_trip(in.from, in.to); }
+ANSWER(echo) { out->round_trip = measure_round_trip(in.from, in.to, &out->answers); }
 
 ANSWER(list_connections) { out->lines = list_connections(in.from, in.to, in.resets); }

@@ -7,9 +7,8 @@
  * the kernel shows it as connecting, to `poll` and to every other call. After a round trip, the
  * supervisor points the socket at the relay instead.
  */
-#include "jails.h"
+#include "network.h"
 #include <netinet/tcp.h>
-#include <sys/uio.h>
 
 #define SYN_INTERVAL SECOND
 
@@ -28,22 +27,10 @@ typedef struct Handshake {
 
 static Handshake *handshakes;
 
-static int read_option(int socket, int name) {
-  int value = -1;
-  getsockopt(socket, SOL_SOCKET, name, &value, &(socklen_t){sizeof value});
-  return value;
-}
-
 static int read_state(int socket) {
   struct tcp_info info = {0};
   getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info});
   return info.tcpi_state;
-}
-
-static int read_own_port(int socket) {
-  struct sockaddr_in6 address = {0};
-  getsockname(socket, (void *)&address, &(socklen_t){sizeof address});
-  return ntohs(address.sin6_port);
 }
 
 static ino_t read_inode(int socket) {
@@ -53,7 +40,8 @@ static ino_t read_inode(int socket) {
 
 /* Returns 0 or a negative error number. */
 static int start_connecting(int socket, uint32_t host, int port) {
-  struct sockaddr_in6 address = make_address(read_option(socket, SO_DOMAIN), host, port);
+  struct sockaddr_in6 address =
+      make_address(read_option(socket, SOL_SOCKET, SO_DOMAIN), (Endpoint){host, port});
   int flags = fcntl(socket, F_GETFL);
   fcntl(socket, F_SETFL, flags | O_NONBLOCK);
   int result = connect(socket, (void *)&address, sizeof address) ? -errno : 0;
@@ -62,7 +50,7 @@ static int start_connecting(int socket, uint32_t host, int port) {
 }
 
 static void send_syn(Handshake *handshake) {
-  long round_trip = measure_round_trip(handshake->client, handshake->server);
+  long answers, round_trip = measure_round_trip(handshake->client, handshake->server, &answers);
   handshake->is_answered = round_trip >= 0;
   handshake->due = now() + (handshake->is_answered ? round_trip : SYN_INTERVAL);
 }
@@ -75,13 +63,15 @@ static void redirect(const Handshake *handshake, int socket, int port) {
 
 /* Returns false if the server has ignored the SYN, because its queue of new connections is full. */
 static bool reach_server(const Handshake *handshake, int socket) {
-  Side client = {handshake->client, read_own_port(socket)};
+  Side client = {handshake->client, read_own_end(socket).port};
   Side server = {handshake->server, handshake->port, open_socket(handshake->server)};
-  struct sockaddr_in6 source = make_address(AF_INET, address_of(client.node), client.port);
+  struct sockaddr_in6 source =
+      make_address(AF_INET, (Endpoint){address_of(client.node), client.port});
   setsockopt(server.socket, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
   /* The server's jail may use the client's port itself. */
   if (bind(server.socket, (void *)&source, sizeof source))
     bind_free_port(server.node, server.socket, source);
+  choose_listener(server.node, server.port, client.port);
   start_connecting(server.socket, address_of(server.node), server.port);
 
   int state = read_state(server.socket);
@@ -140,101 +130,6 @@ long complete_handshakes(void) {
   return next;
 }
 
-/* Returns the other jail that has this address, or NULL. */
-static const Node *find_other_node(const Node *own, uint32_t host) {
-  uint32_t index = host - SUBNET - 1;
-  return index < MAX_NODES && nodes[index].jail && &nodes[index] != own ? &nodes[index] : NULL;
-}
-
-/*
- * Reads the address of `bind` or `connect`. Returns false unless it is an Internet address on a
- * jail.
- */
-static bool read_address(const Thread *thread, struct sockaddr_in6 *address) {
-  *address = (struct sockaddr_in6){0};
-  size_t size = earlier((unsigned)argument(thread, 2), sizeof *address);
-  return thread->process->tree->node->jail && peek(thread, argument(thread, 1), address, size) &&
-         (address->sin6_family == AF_INET || address->sin6_family == AF_INET6);
-}
-
-/*
- * Whether a datagram is for a group. Without SO_BROADCAST, Linux refuses a broadcast in a container
- * too.
- */
-static bool is_for_many(int socket, uint32_t host) {
-  bool is_broadcast =
-      host == INADDR_BROADCAST || ((host & IN_CLASSA_NET) == SUBNET && (host & 0xff) == 0xff);
-  return IN_MULTICAST(host) || (is_broadcast && read_option(socket, SO_BROADCAST) > 0);
-}
-
-static bool refuse_group(Thread *thread) {
-  give_up(thread, "uses UDP multicast or broadcast, and the supervisor carries only TCP");
-  return true;
-}
-
-static bool is_datagram_in_jail(const Thread *thread, int socket) {
-  return thread->process->tree->node->jail && read_option(socket, SO_TYPE) == SOCK_DGRAM;
-}
-
-static bool refuse_message(Thread *thread, int socket, struct msghdr message) {
-  struct sockaddr_in6 address = {0};
-  if (!message.msg_name) getpeername(socket, (void *)&address, &(socklen_t){sizeof address});
-  else peek(thread, (long)message.msg_name, &address, earlier(message.msg_namelen, sizeof address));
-  if (is_for_many(socket, host_of(&address))) return refuse_group(thread);
-  if (!find_other_node(thread->process->tree->node, host_of(&address))) return false;
-  give_up(thread, "sends UDP to another node, and the supervisor carries only TCP");
-  return true;
-}
-
-/*
- * Gives up a process tree that sends a datagram to another jail, because only TCP is relayed.
- * Returns whether it has done so.
- */
-bool refuse_datagram(Thread *thread, int socket) {
-  if (!is_datagram_in_jail(thread, socket)) return false;
-  long call = thread->registers.orig_rax;
-  struct msghdr message = {0};
-  if (call == SYS_sendmsg) peek(thread, argument(thread, 1), &message, sizeof message);
-  if (call == SYS_sendto)
-    message = (struct msghdr){(void *)argument(thread, 4), argument(thread, 5)};
-  return refuse_message(thread, socket, message);
-}
-
-/*
- * The call is missing, as on an old kernel. But not every program falls back to `sendmsg`, so its
- * addresses are checked here.
- */
-void handle_sendmmsg(Thread *thread) {
-  int copy = borrow(thread->process, argument(thread, 0));
-  long count =
-      is_datagram_in_jail(thread, copy) ? earlier((unsigned)argument(thread, 2), UIO_MAXIOV) : 0;
-  bool is_refused = false;
-  struct mmsghdr entry;
-  for (long i = 0; i < count && !is_refused; i++)
-    is_refused = peek(thread, argument(thread, 1) + i * sizeof entry, &entry, sizeof entry) &&
-                 refuse_message(thread, copy, entry.msg_hdr);
-  if (copy >= 0) close(copy);
-  if (!is_refused) answer(thread, -ENOSYS);
-}
-
-/*
- * The filter traps only the options that join a multicast group. They would fail, because a jail
- * has no route to one.
- */
-void handle_group_join(Thread *thread) {
-  if (thread->process->tree->node->jail && (int)argument(thread, 1) == IPPROTO_IP)
-    refuse_group(thread);
-}
-
-void handle_bind(Thread *thread) {
-  struct sockaddr_in6 address;
-  if (!read_address(thread, &address) || address.sin6_port != 0) return;
-  int copy = borrow(thread->process, argument(thread, 0));
-  if (copy < 0) return;
-  if (bind_free_port(thread->process->tree->node, copy, address)) answer(thread, 0);
-  close(copy);
-}
-
 static void begin_handshake(const Thread *thread, int socket, const Node *server, int port) {
   Handshake **last = &handshakes;
   while (*last) last = &(*last)->next;
@@ -258,36 +153,52 @@ static bool is_unused(int socket) {
   return read_state(socket) == TCP_CLOSE && !(state.revents & POLLERR);
 }
 
-static void connect_to(Thread *thread, int socket, struct sockaddr_in6 address) {
-  const Node *own = thread->process->tree->node, *server = find_other_node(own, host_of(&address));
-  /* The kernel would take any address of the jail's network for its own. */
-  bool is_in_network = (host_of(&address) & IN_CLASSA_NET) == SUBNET;
-  if (!server && is_in_network && host_of(&address) != address_of(own))
-    return answer(thread, -EHOSTUNREACH);
-  if (read_own_port(socket) == 0)
-    bind_free_port(own, socket, (struct sockaddr_in6){address.sin6_family});
-  if (!server || read_option(socket, SO_TYPE) != SOCK_STREAM) return;
-  bool may_block = !(fcntl(socket, F_GETFL) & O_NONBLOCK);
-  if (is_unused(socket)) {
-    int result = start_connecting(socket, address_of(server), SILENT_PORT);
-    if (result == -EINPROGRESS) begin_handshake(thread, socket, server, ntohs(address.sin6_port));
-    if (result != -EINPROGRESS || !may_block) return answer(thread, result);
+static void connect_to_node(Thread *thread, const Target *socket, const Node *server, int port) {
+  bool blocks = may_block(thread, socket);
+  if (is_unused(socket->copy)) {
+    int result = start_connecting(socket->copy, address_of(server), SILENT_PORT);
+    if (result == -EINPROGRESS) begin_handshake(thread, socket->copy, server, port);
+    if (result != -EINPROGRESS || !blocks) return answer(thread, result);
   }
   /* Once the handshake is over, the kernel runs the call, and only reports the result. */
-  if (!may_block || read_state(socket) != TCP_SYN_SENT) return;
-  watch(thread, dup(socket), POLLOUT);
-  wait_for(thread, WAITS_FOR_FILES, NEVER);
+  if (blocks && read_state(socket->copy) == TCP_SYN_SENT &&
+      wait_for_target(thread, socket, POLLOUT) == TIMED_OUT)
+    answer(thread, -EINPROGRESS);
+}
+
+/*
+ * A connection within a node is complete at once, unless the listener's queue is full. The kernel
+ * would then sleep, or send its SYN again in real time. So the thread starts anew a little later.
+ */
+static void connect_within_node(Thread *thread, const Target *socket) {
+  if (!may_block(thread, socket) || has_signal(thread)) return;
+  long result = run_without_blocking(thread, socket);
+  if (result != -EAGAIN && result != -EINPROGRESS) return;
+  bool is_waiting = result == -EAGAIN || read_state(socket->copy) == TCP_SYN_SENT;
+  if (result == -EINPROGRESS && is_waiting)
+    (void)!connect(socket->copy, &(struct sockaddr){AF_UNSPEC}, sizeof(struct sockaddr));
+  if (is_waiting) read_option(socket->copy, SOL_SOCKET, SO_ERROR);
+  /* If the handshake is over, the second call reports its result. */
+  if (rewind_call(thread) && is_waiting)
+    retry_later(thread, find_socket_deadline(thread, socket->copy, SO_SNDTIMEO));
 }
 
 void handle_connect(Thread *thread) {
-  struct sockaddr_in6 address;
-  if (!read_address(thread, &address)) return;
-  int copy = borrow(thread->process, argument(thread, 0));
-  if (copy < 0) return;
-  if (is_datagram_in_jail(thread, copy) && is_for_many(copy, host_of(&address)))
-    refuse_group(thread);
-  else connect_to(thread, copy, address);
-  close(copy);
+  const Node *own = thread->process->tree->node;
+  const Target *socket = find_target(thread);
+  struct sockaddr_in6 address = {0};
+  size_t size = earlier((unsigned)argument(thread, 2), sizeof address);
+  if (!socket || !peek(thread, argument(thread, 1), &address, size) || !address.sin6_family) return;
+  ensure_port(own, socket->copy);
+  if (read_option(socket->copy, SOL_SOCKET, SO_TYPE) == SOCK_DGRAM) return;
+  Endpoint to = endpoint_of(&address);
+  const Node *server = find_other_node(own, to.host);
+  if (server) return connect_to_node(thread, socket, server, to.port);
+  /* The kernel would take any address of the jail's network for its own. */
+  if (own->jail && is_in_subnet(to.host) && to.host != address_of(own))
+    return answer(thread, -EHOSTUNREACH);
+  if (to.port) choose_listener(own, to.port, read_own_end(socket->copy).port);
+  connect_within_node(thread, socket);
 }
 
 /* Shows the server's port in place of the relay's. */
@@ -298,7 +209,7 @@ void handle_getpeername(Thread *thread) {
   if (!peek(thread, argument(thread, 1), &peer, sizeof peer) || peer.sin_family == AF_UNIX) return;
   if (peer.sin_port != htons(RELAY_PORT)) return;
   int copy = borrow(thread->process, argument(thread, 0));
-  peer.sin_port = htons(find_server_port(node, read_own_port(copy)));
+  peer.sin_port = htons(find_server_port(node, read_own_end(copy).port));
   close(copy);
   poke(thread, argument(thread, 1), &peer, sizeof peer);
 }

@@ -1,26 +1,61 @@
 /*
  * The disk that holds a node's data folder. It can be slow, stalled, full or failing, and it
- * records the writes that a power failure may lose. Stores into mapped files are not seen: no fault
- * slows them or refuses them.
+ * records the changes that a power failure may lose. No fault slows or refuses a store into a
+ * mapped file.
  */
 #include "faults.h"
+#include "jails.h"
+#include <linux/falloc.h>
 #include <sys/mman.h>
+#include <sys/uio.h>
 
-#define PAGE 4096L
 /* Linux writes at most about this much in one call. */
 #define MAX_LENGTH (1L << 31)
+/* As often as Linux looks for old changes. */
+#define WRITE_BACK_INTERVAL (5 * SECOND)
 
 Disk *find_disk(const Node *node) {
   static Disk disks[MAX_NODES];
+  disks[node - nodes].node = node;
   return &disks[node - nodes];
 }
 
-/* Whether one of the supervisor's descriptors refers to the data folder, or to something in it. */
+/* Returns the path by which the node knows a file in its data folder, or NULL for other files. */
+static const char *find_path_on_disk(const Disk *disk, int fd, char buffer[PATH_MAX]) {
+  if (!disk->folder || !find_path(fd, buffer)) return NULL;
+  /* A jail has mounts of its own, whose paths start at its root. */
+  size_t skipped = disk->node->jail ? 0 : strlen(SANDBOX), length = strlen(disk->folder);
+  const char *path = buffer + skipped;
+  bool is_inside = !strncmp(buffer, SANDBOX, skipped) && !strncmp(path, disk->folder, length);
+  return is_inside && (path[length] == '/' || !path[length]) ? path : NULL;
+}
+
+/* Whether a copy of a node's descriptor refers to the data folder, or to something in it. */
 bool is_on_disk(const Disk *disk, int fd) {
   char path[PATH_MAX];
-  if (!disk->folder || !find_path(fd, path)) return false;
-  size_t length = strlen(disk->folder);
-  return !strncmp(path, disk->folder, length) && (path[length] == '/' || !path[length]);
+  return find_path_on_disk(disk, fd, path);
+}
+
+/* Opens a folder by the node's path for it. Fails if the path has a symbolic link. */
+int open_on_disk(const Disk *disk, const char *path) {
+  char found[PATH_MAX];
+  const char *root_path = disk->node->jail ? disk->node->jail->root : SANDBOX;
+  int root = open(root_path, O_PATH | O_CLOEXEC);
+  int fd = open_in_root(root, path, O_PATH | O_DIRECTORY, 0);
+  close(root);
+  if (find_path(fd, found) && !strcmp(found + strlen(root_path), path)) return fd;
+  close(fd);
+  return -1;
+}
+
+/*
+ * Opens a folder of the disk through the supervisor's mounts, or returns -1. Each start of a node
+ * has new mounts, and a file cannot move from one mount to another.
+ */
+int open_own_view(const Disk *disk, int folder) {
+  char buffer[PATH_MAX];
+  const char *path = find_path_on_disk(disk, folder, buffer);
+  return path ? open_on_disk(disk, path) : -1;
 }
 
 /*
@@ -33,16 +68,22 @@ int check_disk(const Disk *disk, long growth) {
   return disk->is_full && growth > disk->room ? ENOSPC : 0;
 }
 
-/*
- * Returns whether the call may go on. Otherwise it has failed, or the thread is held. A negative
- * growth frees space.
- */
-bool admit_call(Thread *thread, Disk *disk, long growth) {
+/* Like `check_disk`, and takes the space. A negative growth frees space. */
+static int take_room(Disk *disk, long growth) {
   int error = check_disk(disk, growth);
+  if (!error && disk->is_full) disk->room -= growth;
+  return error;
+}
+
+/* Returns whether the call may go on. Otherwise it has failed, or the thread is held. */
+static bool admit_unless(Thread *thread, int error) {
   if (error == MUST_WAIT) hold_for_fault(thread, NEVER);
   else if (error) answer(thread, -error);
-  else if (disk->is_full) disk->room -= growth;
   return !error;
+}
+
+bool admit_call(Thread *thread, Disk *disk, long growth) {
+  return admit_unless(thread, take_room(disk, growth));
 }
 
 /* The disk writes whole pages, and at least one. */
@@ -51,15 +92,15 @@ long find_transfer_time(const Disk *disk, long bytes) {
   return disk->rate ? (double)pages * PAGE * SECOND / disk->rate : 0;
 }
 
-/*
- * Holds the thread while a slow disk writes these bytes, after those of earlier syncs. Returns
- * whether they are written.
- */
+/* Returns when a slow disk has written these bytes, after those of earlier syncs. */
+long reserve_transfer(Disk *disk, long bytes) {
+  return disk->busy_until = later(now(), disk->busy_until) + find_transfer_time(disk, bytes);
+}
+
+/* Holds the thread while a slow disk writes these bytes. Returns whether they are written. */
 static bool transfer(Thread *thread, Disk *disk, long bytes) {
   if (!disk->rate) return true;
-  if (!thread->faults.done_at)
-    thread->faults.done_at = disk->busy_until =
-        later(now(), disk->busy_until) + find_transfer_time(disk, bytes);
+  if (!thread->faults.done_at) thread->faults.done_at = reserve_transfer(disk, bytes);
   if (now() >= thread->faults.done_at) return true;
   hold_for_fault(thread, thread->faults.done_at);
   return false;
@@ -72,84 +113,147 @@ bool is_sync_call(const Thread *thread) {
 }
 
 /*
- * `fsync` and `fdatasync` sync one file. The other calls sync everything: even `msync`, whose file
- * is not known.
+ * Returns the number of the last change that a sync of this file covers, and sets the bytes that it
+ * has to write. It does not cover what other threads write meanwhile.
  */
-static void handle_disk_sync(Thread *thread, Disk *disk, Handler *handle) {
-  long call = thread->registers.orig_rax;
-  bool is_for_all = call != SYS_fsync && call != SYS_fdatasync;
-  int copy = is_for_all ? -1 : borrow(thread->process, argument(thread, 0));
-  struct stat status;
-  DataFile *file = fstat(copy, &status) ? NULL : find_data_file(&disk->log, &status);
-  bool uses_disk = is_for_all || is_on_disk(disk, copy);
-  if (copy >= 0) close(copy);
-
-  long bytes = is_for_all || file ? count_unsynced_bytes(&disk->log, file) : 0;
-  if (uses_disk && !(admit_call(thread, disk, 0) && transfer(thread, disk, bytes))) return;
-  handle(thread);
-  if (thread->is_in_call) return;
-  /* A sync does not cover what other threads have written since it began. */
-  if (is_for_all) sync_all(&disk->log, thread->faults.last_change);
-  else sync_file(&disk->log, file, thread->faults.last_change);
+long begin_sync(Disk *disk, int fd, long *bytes) {
+  DataFile *file = find_data_file(&disk->log, fd);
+  record_stores(&disk->log, file, 0, LONG_MAX);
+  *bytes = file ? count_unsynced_bytes(&disk->log, file) : 0;
+  return disk->log.last_number;
 }
 
-static bool prepare_write(Thread *thread, Disk *disk, int copy, const struct stat *status) {
-  long call = thread->registers.orig_rax;
-  int flags = fcntl(copy, F_GETFL);
-  long offset = flags & O_APPEND                              ? status->st_size
-                : call == SYS_pwrite64 || call == SYS_pwritev ? argument(thread, 3)
-                                                              : lseek(copy, 0, SEEK_CUR);
-  long length = measure_buffers(thread);
-  bool is_invalid = offset < 0 || offset > NEVER || length <= 0;
-  if (is_invalid) return true;
-  length = earlier(length, MAX_LENGTH);
+void end_sync(Disk *disk, int fd, long last_change) {
+  sync_file(&disk->log, find_data_file(&disk->log, fd), last_change);
+}
 
-  /* O_SYNC includes O_DSYNC. O_DIRECT promises less, but many disks keep such writes. */
-  bool is_synced = flags & (O_DSYNC | O_DIRECT);
-  if (is_synced && !transfer(thread, disk, length)) return false;
-  if (!admit_call(thread, disk, later(0, offset + length - later(offset, status->st_size))))
-    return false;
-  if (is_synced) sync_file(&disk->log, find_data_file(&disk->log, status), disk->log.last_number);
-  else record_write(&disk->log, copy, offset, length);
+static void begin_sync_call(Thread *thread, Disk *disk, const Target *file) {
+  CallFaults *faults = &thread->faults;
+  faults->is_syncing = true;
+  if (file) begin_sync(disk, file->copy, &faults->bytes);
+  else {
+    if (thread->registers.orig_rax == SYS_msync) sync_mapped_range(thread, &disk->log, false);
+    else record_all_stores(&disk->log);
+    faults->bytes = count_unsynced_bytes(&disk->log, NULL);
+  }
+  faults->last_change = disk->log.last_number;
+}
+
+static void handle_disk_sync(Thread *thread, Disk *disk, Handler *handle) {
+  long call = thread->registers.orig_rax;
+  bool is_for_file = call == SYS_fsync || call == SYS_fdatasync;
+  const Target *file = is_for_file ? find_target(thread) : NULL;
+  if (is_for_file && !(file && is_on_disk(disk, file->copy))) return handle(thread);
+  if (!thread->faults.is_syncing) begin_sync_call(thread, disk, file);
+  if (!admit_call(thread, disk, 0) || !transfer(thread, disk, thread->faults.bytes)) return;
+  handle(thread);
+  if (thread->is_in_call) return;
+  if (file) end_sync(disk, file->copy, thread->faults.last_change);
+  else if (call == SYS_msync) sync_mapped_range(thread, &disk->log, true);
+  else sync_all(&disk->log, thread->faults.last_change);
+}
+
+/* An offset of -1 stands for the position of the descriptor. `flags` are those of `pwritev2`. */
+Write describe_write(int fd, long offset, long length, int flags) {
+  int mode = fcntl(fd, F_GETFL);
+  struct stat file = {0};
+  if (mode & O_APPEND || flags & RWF_APPEND) offset = fstat(fd, &file) ? -1 : file.st_size;
+  else if (offset == -1) offset = lseek(fd, 0, SEEK_CUR);
+  bool is_valid = (mode & O_ACCMODE) != O_RDONLY && offset >= 0 && offset < NEVER && length > 0;
+  /* O_SYNC includes O_DSYNC. */
+  return (Write){fd, offset, is_valid ? earlier(length, MAX_LENGTH) : 0,
+                 mode & O_DSYNC || flags & (RWF_DSYNC | RWF_SYNC), mode & O_DIRECT};
+}
+
+/* Call this just before a write to the disk. Returns 0, the error, or MUST_WAIT. */
+int begin_write(Disk *disk, Write write) {
+  struct stat file;
+  if (write.length == 0 || fstat(write.fd, &file)) return 0;
+  long end = write.offset + write.length;
+  int error = take_room(disk, later(0, end - later(write.offset, file.st_size)));
+  if (error) return error;
+  Unsynced *log = &disk->log;
+  record_write(log, write.fd, write.offset, write.length);
+  /* O_DIRECT promises nothing, but many disks keep such writes. */
+  if (write.is_synced || (write.is_direct && log->rules == EXT4))
+    sync_range(log, find_data_file(log, write.fd), write.offset, end, log->last_number);
+  return 0;
+}
+
+bool admit_write(Thread *thread, Disk *disk, Write write) {
+  if ((write.is_synced || write.is_direct) && !transfer(thread, disk, write.length)) return false;
+  return admit_unless(thread, begin_write(disk, write));
+}
+
+static bool admit_resize(Thread *thread, Disk *disk, const Target *file, long size, long growth) {
+  if (!admit_call(thread, disk, growth)) return false;
+  if (size != file->file.st_size) record_resize(&disk->log, file->copy, size);
+  return true;
+}
+
+/* The files are in a tmpfs, which can only reserve space and punch holes. */
+static bool admit_fallocate(Thread *thread, Disk *disk, const Target *file) {
+  int mode = argument(thread, 1);
+  long size = file->file.st_size, offset = argument(thread, 2), length = argument(thread, 3);
+  if (offset < 0 || length <= 0 || length > NEVER - offset) return true;
+  long end = offset + length;
+  if (!(mode & FALLOC_FL_PUNCH_HOLE))
+    return admit_resize(thread, disk, file, mode ? size : later(size, end), later(0, end - size));
+  if (!admit_call(thread, disk, 0)) return false;
+  if (offset < size)
+    record_write(&disk->log, file->copy, offset, earlier(earlier(end, size) - offset, MAX_LENGTH));
   return true;
 }
 
 static bool is_read_call(long call) {
-  return call == SYS_read || call == SYS_readv || call == SYS_pread64 || call == SYS_preadv;
+  return call == SYS_read || call == SYS_readv || call == SYS_pread64 || call == SYS_preadv ||
+         call == SYS_preadv2;
 }
 
 /* Returns whether the call on a data file may go on. */
-static bool prepare_file_call(Thread *thread, Disk *disk, int copy, const struct stat *status) {
+static bool admit_file_call(Thread *thread, Disk *disk, const Target *file) {
   long call = thread->registers.orig_rax;
   if (is_read_call(call)) return admit_call(thread, disk, 0);
-  if ((fcntl(copy, F_GETFL) & O_ACCMODE) == O_RDONLY) return true;
-  if (is_write_call(call)) return prepare_write(thread, disk, copy, status);
+  if ((fcntl(file->copy, F_GETFL) & O_ACCMODE) == O_RDONLY) return true;
+  if (call == SYS_fallocate) return admit_fallocate(thread, disk, file);
   if (call == SYS_ftruncate) {
     long size = argument(thread, 1);
-    if (size < 0) return true;
-    if (!admit_call(thread, disk, earlier(0, size - status->st_size))) return false;
-    record_truncate(&disk->log, copy, size);
-    return true;
+    return size < 0 ||
+           admit_resize(thread, disk, file, size, earlier(0, size - file->file.st_size));
   }
-  /*
-   * `fallocate` can move and erase bytes, so earlier changes of the file can no longer be undone.
-   */
-  long end = (unsigned long)argument(thread, 2) + argument(thread, 3);
-  if (!admit_call(thread, disk, later(end, status->st_size) - status->st_size)) return false;
-  sync_file(&disk->log, find_data_file(&disk->log, status), disk->log.last_number);
-  return true;
+  int flags = call == SYS_pwritev2 ? argument(thread, 5) : 0;
+  return admit_write(
+      thread, disk,
+      describe_write(file->copy, find_position(thread), measure_buffers(thread), flags));
+}
+
+/* The filter traps only shared mappings. */
+static void note_mapping(const Thread *thread, Disk *disk) {
+  if (!(argument(thread, 2) & PROT_WRITE) || argument(thread, 3) & MAP_ANONYMOUS) return;
+  int copy = borrow(thread->process, argument(thread, 4));
+  struct stat file;
+  if (!fstat(copy, &file) && S_ISREG(file.st_mode) && is_on_disk(disk, copy) &&
+      !follow_mapping(&disk->log, copy))
+    note_call(thread, DIFFERS(large_mapping), 6);
+  close(copy);
 }
 
 /* Runs the handler of a call, unless the disk refuses or delays the call. */
 void handle_on_disk(Thread *thread, Disk *disk, Handler *handle) {
   long call = thread->registers.orig_rax;
+  if (now() >= disk->next_write_back) {
+    disk->next_write_back = now() + WRITE_BACK_INTERVAL;
+    record_all_stores(&disk->log);
+    write_back_old_changes(&disk->log);
+  }
   if (is_sync_call(thread)) return handle_disk_sync(thread, disk, handle);
-  if (handle_name_call(thread, disk)) return;
+  if (handle_name_call(thread, disk, handle)) return;
+  if (call == SYS_mmap) note_mapping(thread, disk);
   bool is_failing_read = disk->is_failing && is_read_call(call);
   if (!is_write_call(call) && call != SYS_ftruncate && call != SYS_fallocate && !is_failing_read)
     return handle(thread);
 
   const Target *target = find_target(thread);
   bool is_data_file = target && S_ISREG(target->file.st_mode) && is_on_disk(disk, target->copy);
-  if (!is_data_file || prepare_file_call(thread, disk, target->copy, &target->file)) handle(thread);
+  if (!is_data_file || admit_file_call(thread, disk, target)) handle(thread);
 }

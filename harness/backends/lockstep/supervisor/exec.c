@@ -2,7 +2,8 @@
  * Prepares a program between `execve` and its first instruction: it gets the virtual clock and
  * seeded random bytes.
  */
-#include "supervisor.h"
+#include "files.h"
+#include "jails.h"
 #include <elf.h>
 #include <sys/mman.h>
 
@@ -34,17 +35,22 @@ static bool map_clock(Thread *thread, Registers start) {
   ptrace(PTRACE_POKETEXT, thread->tid, start.rip, SYSCALL_INSTRUCTION);
 
   long fd = inject_call(thread, start, SYS_open, (long[6]){path, O_RDWR});
-  long mapping[6] = {VDSO_ADDRESS, SHARED_SIZE, PROT_READ | PROT_WRITE,
-                     MAP_SHARED | MAP_FIXED_NOREPLACE, fd};
-  long address = inject_call(thread, start, SYS_mmap, mapping);
-  /* All process trees share the code, so none may change it. */
+  long clock[6] = {CLOCK_ADDRESS, PAGE, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED_NOREPLACE,
+                   fd};
+  bool is_mapped = inject_call(thread, start, SYS_mmap, clock) == CLOCK_ADDRESS;
+  inject_call(thread, start, SYS_close, (long[6]){fd});
+  /* Each process has its own copy of the code. With a shared one, a node could take over the
+   * others. */
+  long code[6] = {VDSO_ADDRESS, VDSO_SIZE + PAGE, PROT_READ | PROT_WRITE,
+                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE, -1};
+  is_mapped &= inject_call(thread, start, SYS_mmap, code) == VDSO_ADDRESS &&
+               poke(thread, VDSO_ADDRESS, vdso_code, VDSO_SIZE);
   inject_call(thread, start, SYS_mprotect,
               (long[6]){VDSO_ADDRESS, VDSO_SIZE, PROT_READ | PROT_EXEC});
-  inject_call(thread, start, SYS_close, (long[6]){fd});
 
   ptrace(PTRACE_POKETEXT, thread->tid, start.rip, first_instruction);
   ptrace(PTRACE_SETREGS, thread->tid, 0, &start);
-  return address == VDSO_ADDRESS;
+  return is_mapped;
 }
 
 /* Returns the address behind a list of pointers that ends with NULL. */
@@ -69,6 +75,13 @@ static void edit_auxiliary_vector(Thread *thread, long stack) {
   }
 }
 
+static uint32_t identify_program(const Process *process) {
+  char link[32], path[PATH_MAX] = "";
+  snprintf(link, sizeof link, "/proc/%d/exe", process->pid);
+  const char *name = readlink(link, path, sizeof path - 1) > 0 ? basename(path) : "";
+  return hash(1, name, strlen(name));
+}
+
 void prepare_program(Thread *thread) {
   /* Let `execve` return first, because it would overwrite the registers. */
   ptrace(PTRACE_SYSCALL, thread->tid, 0, 0);
@@ -78,6 +91,10 @@ void prepare_program(Thread *thread) {
   if (map_clock(thread, start)) edit_auxiliary_vector(thread, start.rsp);
   else give_up(thread, "started a program that cannot map the virtual clock");
   thread->process->segv_action = (SignalAction){0};
+  thread->process->program = identify_program(thread->process);
+  thread->spin = (Spin){0};
+  keep_identity_after_exec(&thread->identity);
   remove_timers(thread->process, true);
+  remove_request_queues(thread->process);
   end_vfork(thread->tid);
 }

@@ -4,11 +4,10 @@
  */
 #include "faults.h"
 
-/* No signal ends this wait, as in a call that waits for a disk. */
+/* The thread looks again when a fault changes. */
 void hold_for_fault(Thread *thread, long deadline) {
-  thread->state = WAITS_FOR_TIME;
-  thread->deadline = deadline;
-  thread->is_in_call = thread->faults.is_held = true;
+  hold_until(thread, deadline);
+  thread->faults.is_held = true;
 }
 
 static void wake_held_threads(const Node *node) {
@@ -26,7 +25,6 @@ void handle_with_faults(Thread *thread, Handler *handle) {
   Disk *disk = find_disk(thread->process->tree->node);
   thread->faults.is_held = false;
   bool is_stopped = stop_at_breakpoint(thread);
-  if (!thread->faults.has_begun) thread->faults.last_change = disk->log.last_number;
   thread->faults.has_begun = true;
   if (is_stopped) return;
   if (disk->folder) handle_on_disk(thread, disk, handle);
@@ -34,8 +32,9 @@ void handle_with_faults(Thread *thread, Handler *handle) {
 }
 
 SERVE(add_disk) {
-  if (asprintf(&find_disk(in.node)->folder, SANDBOX "%s", in.folder) < 0)
-    fail("cannot allocate a path");
+  Disk *disk = find_disk(in.node);
+  disk->folder = strdup(in.folder);
+  disk->log.rules = in.rules;
 }
 
 SERVE(stall_disk) {
@@ -64,6 +63,7 @@ SERVE(throttle_disk) {
 
 SERVE(write_back) {
   Unsynced *log = &find_disk(in.node)->log;
+  record_all_stores(log);
   sync_all(log, log->last_number);
   wake_held_threads(in.node);
 }
@@ -80,7 +80,11 @@ ANSWER(cut_power) {
 }
 
 ANSWER(test_power) {
-  test_power_failure(find_disk(in.node)->folder, &out->has_lost_unsynced, &out->has_kept_synced);
+  const Disk *disk = find_disk(in.node);
+  /* Behind a link, `is_on_disk` would recognize no file, so the test must fail. */
+  int folder = open_on_disk(disk, disk->folder);
+  test_power_failure(folder, &out->has_lost_unsynced, &out->has_kept_synced);
+  close(folder);
 }
 
 SERVE(set_breakpoint) {

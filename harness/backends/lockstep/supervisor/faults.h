@@ -3,32 +3,51 @@
  * schism asks for them.
  */
 #pragma once
-#include "supervisor.h"
-#include <limits.h>
+#include "files.h"
 
-/* A file that has unsynced changes. */
+/* What a sync promises. unsynced.c explains both. */
+typedef enum { EXT4, POSIX } Rules;
+
+/* A file or folder that has unsynced changes, or is mapped. */
 typedef struct DataFile {
   struct DataFile *next;
   int fd; /* the supervisor's own; it keeps the content of a deleted file */
   dev_t device;
   ino_t inode;
-  bool is_marked; /* the meaning is up to each pass over the changes */
-  long last_kept; /* the number of the last write that survives this power failure */
+  mode_t mode;
+  /* Of a mapped file, or else -1: the content at the time of the last look (mappings.c). */
+  int shadow;
+  long stale_start, stale_end; /* the bytes of the shadow that a recorded write has outdated */
+
+  /* The meaning of these is up to each pass over the changes. */
+  bool is_marked;
+  long size, last_kept, first_lost;
+  uint64_t seed;
 } DataFile;
+
+/* A name in a folder, and the files that it had before and after a change. Both may be NULL. */
+typedef struct {
+  DataFile *folder;
+  char *name;
+  DataFile *before, *after;
+  long previous; /* the number of the last change of the same name */
+} Entry;
+
+#define KEEPS_SIZE (-1)
 
 /* A change that has not reached the disk, with all that is needed to undo it. */
 typedef struct {
-  enum { WRITE, TRUNCATE, CREATE, RENAME, UNLINK } kind;
+  enum { WRITE, RESIZE, NAMING } kind; /* a write stays within one page */
   long number, time;
-  DataFile *file;    /* the written or truncated file, or the one that replaces another */
-  DataFile *removed; /* the file that has lost its name */
-  char *path, *from; /* the name that has changed, and the old name in a rename */
-  long offset, length, old_size;
-  Bytes old; /* the earlier content at `offset` */
+  DataFile *file;                /* that is written or resized */
+  long offset, length, old_size; /* a resize has the new size as its offset */
+  Bytes old;                     /* the earlier content at `offset` */
+  Entry entries[2];              /* a rename has both */
   bool is_durable;
 } Change;
 
 typedef struct {
+  Rules rules;
   Change *changes; /* oldest first */
   size_t count, old_bytes, file_count;
   long last_number;
@@ -40,43 +59,68 @@ typedef struct {
 } Loss;
 
 /* unsynced.c */
-DataFile *find_data_file(Unsynced *log, const struct stat *file);
+DataFile *find_data_file(Unsynced *log, int fd);
+DataFile *keep_file(Unsynced *log, int fd);
+void record_page(Unsynced *log, Change write);
 void record_write(Unsynced *log, int fd, long offset, long length);
-void record_truncate(Unsynced *log, int fd, long size);
-void record_create(Unsynced *log, const char *path);
-void record_unlink(Unsynced *log, const char *path, int removed);
-void record_rename(Unsynced *log, const char *from, const char *to, int moved, int removed);
+void record_resize(Unsynced *log, int fd, long size);
+void record_naming(Unsynced *log, Entry first, Entry second);
 long count_unsynced_bytes(const Unsynced *log, const DataFile *file);
 void sync_file(Unsynced *log, DataFile *file, long last_number);
+void sync_range(Unsynced *log, DataFile *file, long start, long end, long last_number);
 void sync_all(Unsynced *log, long last_number);
+void write_back_old_changes(Unsynced *log);
 void drop_durable_changes(Unsynced *log);
-int reopen(int fd, int flags);
+
+/* mappings.c */
+bool follow_mapping(Unsynced *log, int fd);
+void record_stores(Unsynced *log, DataFile *file, long start, long end);
+void record_all_stores(Unsynced *log);
+void forget_mappings(Unsynced *log);
+void sync_mapped_range(const Thread *thread, Unsynced *log, bool is_done);
 
 /* power.c */
 Loss cut_power(Unsynced *log, uint64_t seed);
-void test_power_failure(const char *folder, bool *has_lost_unsynced, bool *has_kept_synced);
+void test_power_failure(int folder, bool *has_lost_unsynced, bool *has_kept_synced);
+
+/* restore.c */
+void restore_names(Unsynced *log);
 
 /* disk.c */
 #define MUST_WAIT (-1)
 typedef struct {
-  char *folder; /* as the supervisor sees it; NULL if the node's disk has no faults */
+  const Node *node;
+  char *folder; /* as the node sees it; NULL if the node's disk has no faults */
   Unsynced log;
+  long next_write_back;
   bool is_stalled, is_failing, is_full;
   long room;       /* the bytes that were freed since the disk became full */
   long rate;       /* bytes per second; 0 if there is no limit */
   long busy_until; /* when the syncs so far are done, at that rate */
 } Disk;
+typedef struct {
+  int fd;
+  long offset, length;
+  bool is_synced, is_direct;
+} Write;
 Disk *find_disk(const Node *node);
 bool is_on_disk(const Disk *disk, int fd);
+int open_on_disk(const Disk *disk, const char *path);
+int open_own_view(const Disk *disk, int folder);
 int check_disk(const Disk *disk, long growth);
 long find_transfer_time(const Disk *disk, long bytes);
+long reserve_transfer(Disk *disk, long bytes);
 bool admit_call(Thread *thread, Disk *disk, long growth);
+Write describe_write(int fd, long offset, long length, int flags);
+int begin_write(Disk *disk, Write write);
+bool admit_write(Thread *thread, Disk *disk, Write write);
+long begin_sync(Disk *disk, int fd, long *bytes);
+void end_sync(Disk *disk, int fd, long last_change);
+bool is_sync_call(const Thread *thread);
 void handle_on_disk(Thread *thread, Disk *disk, Handler *handle);
 
 /* names.c */
-bool find_path(int fd, char path[PATH_MAX]);
-int open_parent(const Thread *thread, int index, bool is_at, char last[NAME_MAX + 2]);
-bool handle_name_call(Thread *thread, Disk *disk);
+bool handle_name_call(Thread *thread, Disk *disk, Handler *handle);
 
 /* breakpoints.c */
 typedef enum { NO_ACTION, CRASH, POWER_FAILURE, HOLD } Action;
@@ -92,8 +136,7 @@ bool stop_at_breakpoint(Thread *thread);
 
 /* faults.c */
 void hold_for_fault(Thread *thread, long deadline);
-static inline long later(long a, long b) { return a > b ? a : b; }
 static inline bool is_write_call(long call) {
-  return call == SYS_write || call == SYS_writev || call == SYS_pwrite64 || call == SYS_pwritev;
+  return call == SYS_write || call == SYS_writev || call == SYS_pwrite64 || call == SYS_pwritev ||
+         call == SYS_pwritev2;
 }
-bool is_sync_call(const Thread *thread);

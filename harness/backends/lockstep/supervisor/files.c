@@ -1,11 +1,11 @@
 /*
- * The times and inode numbers of files, and syncing.
+ * The times, owners and inode numbers of files, and syncing.
  *
  * A file that is older than the run is an input, and keeps its modification time, on which caches
  * such as Python's depend. A file that the run has changed shows the virtual time of its last
  * write. Inodes are numbered in the order of first sight.
  */
-#include "jails.h"
+#include "files.h"
 #include <search.h>
 #include <sys/sysmacros.h>
 
@@ -17,6 +17,10 @@ typedef struct {
   ino_t inode;
   ino_t shown_inode;
   struct timespec modified; /* zero if the supervisor has not seen a change */
+  struct timespec accessed; /* as a program has set it */
+  uid_t user;               /* as a program has set them (users.c) */
+  gid_t group;
+  bool has_access_time, has_owner;
 } File;
 
 static int compare_files(const void *first, const void *second) {
@@ -27,10 +31,26 @@ static int compare_files(const void *first, const void *second) {
 
 static ino_t next_inode = 2;
 
+/* The devices that have appeared during the run, oldest first. */
+static dev_t *new_devices;
+static size_t new_device_count;
+
+/* From now on, the files of this device are others than those that had the same numbers before. */
+void note_new_device(dev_t device) {
+  new_devices = resize(new_devices, (new_device_count + 1) * sizeof device);
+  new_devices[new_device_count++] = device;
+}
+
+static dev_t identify_device(dev_t device) {
+  for (size_t i = new_device_count; i-- > 0;)
+    if (new_devices[i] == device) return ~(dev_t)i;
+  return device;
+}
+
 static File *find_file(dev_t device, ino_t inode) {
   static void *tree;
   finish_creation();
-  File key = {.device = device, .inode = inode};
+  File key = {.device = identify_device(device), .inode = inode};
   File **found = tfind(&key, &tree, compare_files);
   if (found) return *found;
   key.shown_inode = next_inode++;
@@ -42,7 +62,7 @@ static File *find_file(dev_t device, ino_t inode) {
 ino_t find_shown_inode(dev_t device, ino_t inode) { return find_file(device, inode)->shown_inode; }
 
 static struct timespec read_wall_clock(void) {
-  long ns = clock_base(clock_page, CLOCK_REALTIME) + now();
+  long ns = read_clock(CLOCK_REALTIME);
   return (struct timespec){ns / SECOND, ns % SECOND};
 }
 
@@ -57,9 +77,24 @@ void note_file_write(const struct stat *file) {
 void note_new_file(const struct stat *file, long wall_time) {
   ino_t number = next_inode;
   File *known = find_file(file->st_dev, file->st_ino);
-  known->shown_inode = number;
-  known->modified = (struct timespec){wall_time / SECOND, wall_time % SECOND};
+  *known = (File){known->device, known->inode, number, {wall_time / SECOND, wall_time % SECOND}};
   next_inode = number + 1;
+}
+
+/* An ID of -1 stays as the thread sees it. */
+void note_owner(const Thread *thread, const struct stat *status, uid_t user, gid_t group) {
+  File *file = find_file(status->st_dev, status->st_ino);
+  if (user != (uid_t)-1 || !file->has_owner)
+    file->user = user != (uid_t)-1 ? user : thread->identity.user.effective;
+  if (group != (gid_t)-1 || !file->has_owner)
+    file->group = group != (gid_t)-1 ? group : thread->identity.group.effective;
+  file->has_owner = true;
+}
+
+static void show_owner(const Thread *thread, const File *file, uid_t *user, gid_t *group) {
+  if (!thread->process->tree->node->jail) return;
+  *user = file->has_owner ? file->user : thread->identity.user.effective;
+  *group = file->has_owner ? file->group : thread->identity.group.effective;
 }
 
 /*
@@ -91,9 +126,10 @@ static void edit_stat(const Thread *thread, long address) {
   if (!peek(thread, address, &result, sizeof result)) return;
   File *file = find_file(result.st_dev, result.st_ino);
   result.st_dev = makedev(0, 1);
-  show_owner(thread, &result.st_uid, &result.st_gid);
+  show_owner(thread, file, &result.st_uid, &result.st_gid);
   result.st_ino = file->shown_inode;
-  result.st_atim = result.st_ctim = result.st_mtim = find_shown_time(file, result.st_mtim);
+  result.st_ctim = result.st_mtim = find_shown_time(file, result.st_mtim);
+  result.st_atim = file->has_access_time ? file->accessed : result.st_mtim;
   poke(thread, address, &result, sizeof result);
 }
 
@@ -105,10 +141,12 @@ static void edit_statx(const Thread *thread, long address) {
   struct timespec shown = find_shown_time(file, real);
   result.stx_dev_major = 0;
   result.stx_dev_minor = 1;
-  show_owner(thread, &result.stx_uid, &result.stx_gid);
+  show_owner(thread, file, &result.stx_uid, &result.stx_gid);
   result.stx_ino = file->shown_inode;
   result.stx_mtime = (struct statx_timestamp){.tv_sec = shown.tv_sec, .tv_nsec = shown.tv_nsec};
   result.stx_atime = result.stx_btime = result.stx_ctime = result.stx_mtime;
+  if (file->has_access_time)
+    result.stx_atime = (struct statx_timestamp){file->accessed.tv_sec, file->accessed.tv_nsec};
   poke(thread, address, &result, sizeof result);
 }
 
@@ -117,6 +155,28 @@ void handle_stat(Thread *thread) {
   if (run_call(thread, thread->registers) != 0) return;
   if (call == SYS_statx) edit_statx(thread, argument(thread, 4));
   else edit_stat(thread, argument(thread, call == SYS_newfstatat ? 2 : 1));
+}
+
+static void note_times(const struct stat *status, bool keeps_access, bool keeps_modification) {
+  File *file = find_file(status->st_dev, status->st_ino);
+  if (!keeps_modification) file->modified = read_wall_clock();
+  if (keeps_access) return;
+  file->accessed = is_from_kernel(status->st_atim) ? read_wall_clock() : status->st_atim;
+  file->has_access_time = true;
+}
+
+void handle_utime(Thread *thread) {
+  long call = thread->registers.orig_rax;
+  struct timespec given[2] = {0};
+  bool is_at = call == SYS_utimensat || call == SYS_futimesat;
+  bool follows = call != SYS_utimensat || !(argument(thread, 3) & AT_SYMLINK_NOFOLLOW);
+  if (call == SYS_utimensat) peek(thread, argument(thread, 2), given, sizeof given);
+  if (run_call(thread, thread->registers) != 0) return;
+  struct stat status;
+  int fd = open_name(thread, (NameArgument){is_at, is_at}, follows ? 0 : O_NOFOLLOW);
+  if (!fstat(fd, &status))
+    note_times(&status, given[0].tv_nsec == UTIME_OMIT, given[1].tv_nsec == UTIME_OMIT);
+  close(fd);
 }
 
 /*
@@ -130,19 +190,24 @@ void handle_fallocate(Thread *thread) {
       (int)argument(thread, 1) == 0 && offset >= 0 && length > 0 && length < NEVER - offset;
   if (!target || !is_plain || offset + length <= target->file.st_size) return;
   /* After a failure, the kernel runs the call and reports the error. */
-  if (ftruncate(target->copy, offset + length) == 0) answer(thread, 0);
+  if (ftruncate(target->copy, offset + length)) return;
+  note_call(thread, DIFFERS(reservation), 4);
+  answer(thread, 0);
 }
 
-/*
- * Takes as long as on a fast disk, so that other threads run meanwhile. Nothing needs to reach the
- * host's disk.
- */
+/* As on a fast disk. */
+long draw_sync_time(uint64_t random) {
+  return MIN_SYNC_TIME + random % (MAX_SYNC_TIME - MIN_SYNC_TIME);
+}
+
+/* Takes some time, so that other threads run meanwhile. Nothing needs to reach the host's disk. */
 void handle_sync(Thread *thread) {
-  long duration = MIN_SYNC_TIME + thread->jitter % (MAX_SYNC_TIME - MIN_SYNC_TIME);
-  long deadline = deadline_after(thread, duration);
-  if (now() >= deadline) return answer(thread, 0);
-  /* No signal interrupts a sync. */
-  thread->state = WAITS_FOR_TIME;
-  thread->deadline = deadline;
-  thread->is_in_call = true;
+  long call = thread->registers.orig_rax;
+  const Target *target = call == SYS_sync ? NULL : find_target(thread);
+  bool has_disk = target && (S_ISREG(target->file.st_mode) || S_ISDIR(target->file.st_mode));
+  /* The kernel reports the error. */
+  if (call != SYS_sync && !has_disk) return;
+  long deadline = deadline_after(thread, draw_sync_time(thread->jitter));
+  if (now() >= deadline) answer(thread, 0);
+  else hold_until(thread, deadline);
 }

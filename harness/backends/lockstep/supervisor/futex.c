@@ -6,28 +6,38 @@
 #include <limits.h>
 #include <linux/futex.h>
 
+#ifndef FUTEX_LOCK_PI2
+#define FUTEX_LOCK_PI2 13
+#endif
+
 static long find_deadline(const Thread *thread, int operation) {
   long timeout = argument(thread, 3);
   if (!timeout) return NEVER;
   long time = read_duration(thread, timeout, 1);
   if (operation == FUTEX_WAIT) return deadline_after(thread, time);
-  bool is_wall = argument(thread, 1) & FUTEX_CLOCK_REALTIME;
+  bool is_wall = argument(thread, 1) & FUTEX_CLOCK_REALTIME || operation == FUTEX_LOCK_PI;
   return deadline_at(is_wall ? CLOCK_REALTIME : CLOCK_MONOTONIC, time);
 }
 
-static void wait_on_futex(Thread *thread, int operation) {
+static WaitResult join_queue(Thread *thread, int operation, uint32_t value) {
   static long tickets;
+  thread->futex.address = argument(thread, 0);
+  thread->futex.value = value;
+  thread->futex.mask =
+      operation == FUTEX_WAIT_BITSET ? argument(thread, 5) : FUTEX_BITSET_MATCH_ANY;
+  thread->futex.is_shared = !(argument(thread, 1) & FUTEX_PRIVATE_FLAG);
+  thread->futex.was_woken = false;
+  if (!thread->futex.ticket) thread->futex.ticket = ++tickets;
+  return wait_for(thread, WAITS_FOR_FUTEX, find_deadline(thread, operation));
+}
+
+static void wait_on_futex(Thread *thread, int operation) {
   if (thread->futex.was_woken) return answer(thread, 0);
   uint32_t value;
   if (!peek(thread, argument(thread, 0), &value, sizeof value)) return answer(thread, -EFAULT);
   if (value != (uint32_t)argument(thread, 2)) return answer(thread, -EAGAIN);
 
-  thread->futex.address = argument(thread, 0);
-  thread->futex.value = value;
-  thread->futex.mask = operation == FUTEX_WAIT ? FUTEX_BITSET_MATCH_ANY : argument(thread, 5);
-  thread->futex.is_shared = !(argument(thread, 1) & FUTEX_PRIVATE_FLAG);
-  if (!thread->futex.ticket) thread->futex.ticket = ++tickets;
-  WaitResult result = wait_for(thread, WAITS_FOR_FUTEX, find_deadline(thread, operation));
+  WaitResult result = join_queue(thread, operation, value);
   if (result == TIMED_OUT) answer(thread, -ETIMEDOUT);
   /*
    * After INTERRUPTED the kernel runs a wait without a timeout. It sees the signal, returns at
@@ -48,13 +58,14 @@ static void wake_waiter(Thread *thread) {
 }
 
 /*
- * Wakes the waiters on shared futexes in this process tree whose word has changed. Processes may
+ * Wakes the waiters on shared futexes of this node whose word has changed. Processes may
  * map a shared word at different addresses, so the address cannot identify it. Programs must expect
  * a wake-up without a cause anyway.
  */
 void wake_changed_futexes(const Process *process) {
   FOR_EACH(Thread, thread, threads) {
-    if (!is_queued(thread) || !thread->futex.is_shared || thread->process->tree != process->tree)
+    if (!is_queued(thread) || !thread->futex.is_shared ||
+        thread->process->tree->node != process->tree->node)
       continue;
     uint32_t value;
     if (peek(thread, thread->futex.address, &value, sizeof value) && value != thread->futex.value)
@@ -78,7 +89,7 @@ static Thread *find_first_waiter(const Process *process, long address, uint32_t 
  */
 static void wake_other_processes(const Process *process, long address) {
   FOR_EACH(Thread, thread, threads) {
-    bool is_near = thread->process != process && thread->process->tree == process->tree;
+    bool is_near = thread->process != process && thread->process->tree->node == process->tree->node;
     if (is_queued(thread) && thread->futex.is_shared && is_near &&
         (thread->futex.address - address) % PAGE_SIZE == 0)
       wake_waiter(thread);
@@ -111,6 +122,34 @@ static void wake_with_operation(Thread *thread) {
   answer(thread, first + second);
 }
 
+/*
+ * With priority inheritance, the word holds the ID of the owner. All threads have the same priority
+ * here, so this is an ordinary lock.
+ */
+static void lock_as_owner(Thread *thread, int operation) {
+  uint32_t value;
+  if (!peek(thread, argument(thread, 0), &value, sizeof value)) return answer(thread, -EFAULT);
+  pid_t owner = value & FUTEX_TID_MASK;
+  if (owner == thread->inner_tid) return answer(thread, -EDEADLK);
+  if (owner && operation == FUTEX_TRYLOCK_PI) return answer(thread, -EAGAIN);
+  value |= owner ? FUTEX_WAITERS : (uint32_t)thread->inner_tid;
+  poke(thread, argument(thread, 0), &value, sizeof value);
+  if (!owner) return answer(thread, 0);
+  WaitResult result = join_queue(thread, operation, value);
+  if (result == TIMED_OUT) answer(thread, -ETIMEDOUT);
+  if (result == INTERRUPTED) repeat_call(thread);
+}
+
+/* All waiters wake. Those that do not get the lock mark the word again. */
+static void unlock_as_owner(Thread *thread) {
+  uint32_t value;
+  if (!peek(thread, argument(thread, 0), &value, sizeof value)) return answer(thread, -EFAULT);
+  if ((pid_t)(value & FUTEX_TID_MASK) != thread->inner_tid) return answer(thread, -EPERM);
+  poke_zeros(thread, argument(thread, 0), sizeof value);
+  wake_at(thread, argument(thread, 0), INT_MAX, FUTEX_BITSET_MATCH_ANY);
+  answer(thread, 0);
+}
+
 void handle_futex(Thread *thread) {
   int operation = argument(thread, 1) & FUTEX_CMD_MASK;
   switch (operation) {
@@ -122,9 +161,10 @@ void handle_futex(Thread *thread) {
   /* Moving waiters to another futex only saves time. Waking them all has the same effect. */
   case FUTEX_REQUEUE:
   case FUTEX_CMP_REQUEUE: return wake_waiters(thread, INT_MAX, FUTEX_BITSET_MATCH_ANY);
-  /* glibc probes for priority inheritance with this call. */
-  case FUTEX_UNLOCK_PI: return;
-  default:
-    give_up(thread, "uses futex operation %d, which the supervisor does not emulate", operation);
+  case FUTEX_LOCK_PI:
+  case FUTEX_LOCK_PI2:
+  case FUTEX_TRYLOCK_PI: return lock_as_owner(thread, operation);
+  case FUTEX_UNLOCK_PI: return unlock_as_owner(thread);
+  default: refuse_call(thread, DIFFERS(futex_requeue), 3);
   }
 }

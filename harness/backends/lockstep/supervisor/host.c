@@ -2,7 +2,7 @@
  * Random bytes, and questions about the machine. Programs see an idle machine with two processors
  * and 8 GB, whatever the host is.
  */
-#include "supervisor.h"
+#include "jails.h"
 #include <sys/resource.h>
 #include <sys/sysinfo.h>
 #include <sys/times.h>
@@ -32,29 +32,55 @@ void handle_getrandom(Thread *thread) {
   answer(thread, write_random_bytes(thread, argument(thread, 0), argument(thread, 1)));
 }
 
+static long report_usage(const Thread *thread) {
+  int who = argument(thread, 0);
+  if (who != RUSAGE_SELF && who != RUSAGE_THREAD && who != RUSAGE_CHILDREN) return -EINVAL;
+  long used = who == RUSAGE_SELF ? thread->process->used : who == RUSAGE_THREAD ? thread->used : 0;
+  struct rusage usage = {.ru_utime = {used / SECOND, used % SECOND / MICROSECOND},
+                         .ru_maxrss = RESIDENT_KB};
+  return poke(thread, argument(thread, 1), &usage, sizeof usage) ? 0 : -EFAULT;
+}
+
 static long answer_query(const Thread *thread) {
   long uptime = UPTIME_AT_START + now();
   switch (thread->registers.orig_rax) {
-  case SYS_getrusage: poke_zeros(thread, argument(thread, 1), sizeof(struct rusage)); return 0;
+  case SYS_getrusage: return report_usage(thread);
   case SYS_times:
-    poke_zeros(thread, argument(thread, 0), sizeof(struct tms));
-    return uptime / (SECOND / sysconf(_SC_CLK_TCK));
+    poke(thread, argument(thread, 0), &(struct tms){thread->process->used / TICK},
+         sizeof(struct tms));
+    return uptime / TICK;
   case SYS_getcpu:
     poke_zeros(thread, argument(thread, 0), sizeof(unsigned));
     poke_zeros(thread, argument(thread, 1), sizeof(unsigned));
     return 0;
-  case SYS_sysinfo: {
+  default: {
     struct sysinfo info = {
         .uptime = uptime / SECOND, .totalram = MEMORY_KB, .freeram = FREE_KB, .mem_unit = 1024};
     return poke(thread, argument(thread, 0), &info, sizeof info) ? 0 : -EFAULT;
   }
-  case SYS_sched_getaffinity: {
-    uint64_t mask = (1UL << PROCESSORS) - 1;
-    if ((size_t)argument(thread, 1) < sizeof mask) return -EINVAL;
-    return poke(thread, argument(thread, 2), &mask, sizeof mask) ? (long)sizeof mask : -EFAULT;
-  }
-  default: return 0; /* `sched_setaffinity` has no effect. */
   }
 }
 
-void handle_host_query(Thread *thread) { answer(thread, answer_query(thread)); }
+void handle_host_query(Thread *thread) {
+  /* A loop may wait for its processor time to grow. */
+  thread->vain_polls++;
+  answer(thread, answer_query(thread));
+}
+
+void handle_affinity(Thread *thread) {
+  pid_t id = argument(thread, 0);
+  Thread *target = id == 0 ? thread : find_inner_thread(thread, id);
+  size_t size = earlier((unsigned)argument(thread, 1), sizeof(uint64_t));
+  uint64_t mask = 0;
+  if (!target) return answer(thread, -ESRCH);
+  if (thread->registers.orig_rax == SYS_sched_getaffinity) {
+    if (size < sizeof mask) return answer(thread, -EINVAL);
+    bool is_stored = poke(thread, argument(thread, 2), &target->processors, size);
+    return answer(thread, is_stored ? (long)size : -EFAULT);
+  }
+  if (!peek(thread, argument(thread, 2), &mask, size)) return answer(thread, -EFAULT);
+  if (!(mask & ALL_PROCESSORS)) return answer(thread, -EINVAL);
+  target->processors = mask & ALL_PROCESSORS;
+  note_call(thread, DIFFERS(affinity), 3);
+  answer(thread, 0);
+}

@@ -1,18 +1,16 @@
 /*
- * The network namespace of a jail. It has only a loopback interface, on which TCP delivers each
- * segment before `write` returns. The kernel's timers run in real time, so TCP is configured never
- * to wait for one.
+ * The network namespace of a jail. Its address is on eth0, as in a container. But all TCP goes over
+ * the loopback interface, which delivers each segment before `write` returns. The kernel's timers
+ * run in real time, so TCP is configured never to wait for one.
  */
-#include "jails.h"
+#include "network.h"
 #include <linux/filter.h>
 #include <linux/rtnetlink.h>
+#include <linux/veth.h>
 #include <net/if.h>
-#include <sched.h>
 #include <sys/ioctl.h>
 
 #define LOOPBACK_INDEX 1
-#define FIRST_FREE_PORT 32768
-#define FREE_PORTS 28000
 
 static const char *const settings[][2] = {
     /* Other algorithms pace their segments. */
@@ -30,6 +28,7 @@ static const char *const settings[][2] = {
     {"ipv4/tcp_syn_retries", "127"},
     {"ipv4/ip_unprivileged_port_start", "0"},
     {"ipv6/conf/all/disable_ipv6", "1"},
+    {"ipv6/conf/default/disable_ipv6", "1"},
 };
 
 /* A kernel may lack a setting, such as those of IPv6. */
@@ -48,6 +47,18 @@ typedef struct {
 
 static Attribute attribute(int type, uint32_t value) {
   return (Attribute){{sizeof(Attribute), type}, value};
+}
+
+static void ask_kernel(const void *request, size_t size, const char *purpose) {
+  struct {
+    struct nlmsghdr header;
+    struct nlmsgerr result;
+  } reply;
+  int kernel = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+  if (write(kernel, request, size) < 0 || read(kernel, &reply, sizeof reply) < 0 ||
+      (errno = -reply.result.error))
+    fail("cannot %s", purpose);
+  close(kernel);
 }
 
 /*
@@ -69,53 +80,72 @@ static void add_local_route(uint32_t prefix, int bits, uint32_t source) {
       {sizeof(struct rtattr) + sizeof request.metrics, RTA_METRICS},
       {attribute(RTAX_QUICKACK, 1), attribute(RTAX_INITCWND, 10000)},
   };
-  struct {
-    struct nlmsghdr header;
-    struct nlmsgerr result;
-  } reply;
-  int kernel = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-  if (write(kernel, &request, sizeof request) < 0 || read(kernel, &reply, sizeof reply) < 0 ||
-      (errno = -reply.result.error))
-    fail("cannot add a route");
-  close(kernel);
+  ask_kernel(&request, sizeof request, "add a route");
 }
 
-static void add_address(uint32_t host) {
-  int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  struct ifreq request = {.ifr_name = "lo:1"};
-  struct sockaddr_in6 address = make_address(AF_INET, host, 0);
-  memcpy(&request.ifr_addr, &address, sizeof request.ifr_addr);
-  if (ioctl(any, SIOCSIFADDR, &request)) fail("cannot give a jail its address");
-  close(any);
-}
+typedef struct {
+  struct rtattr header;
+  char value[8];
+} ShortAttribute;
 
 /*
- * Returns an IPv4 address in the form that a socket of this family needs. The port is at the same
- * place in both forms.
+ * Does the same as `ip link add eth0 address MAC type veth peer PEER netns OUTSIDE`. The other end
+ * only gives eth0 a carrier, and drops what reaches it.
  */
-struct sockaddr_in6 make_address(int family, uint32_t host, int port) {
-  struct sockaddr_in6 address = {.sin6_family = family, .sin6_port = htons(port)};
-  if (family == AF_INET) {
-    struct sockaddr_in plain = {family, htons(port), {htonl(host)}};
-    memcpy(&address, &plain, sizeof plain);
-  } else {
-    address.sin6_addr.s6_addr32[2] = htonl(0xffff);
-    address.sin6_addr.s6_addr32[3] = htonl(host);
-  }
-  return address;
+static void add_ethernet(uint32_t host, const char *peer, int outside) {
+  struct {
+    struct nlmsghdr header;
+    struct ifinfomsg link;
+    ShortAttribute name, address;
+    struct rtattr info_header;
+    struct {
+      ShortAttribute kind;
+      struct rtattr data_header, peer_header;
+      struct {
+        struct ifinfomsg link;
+        ShortAttribute name;
+        Attribute network;
+      } peer;
+    } info;
+  } request = {
+      {sizeof request, RTM_NEWLINK, NLM_F_REQUEST | NLM_F_ACK | NLM_F_CREATE},
+      {.ifi_index = ETHERNET_INDEX},
+      {{RTA_LENGTH(sizeof "eth0"), IFLA_IFNAME}, "eth0"},
+      {{RTA_LENGTH(6), IFLA_ADDRESS}, {2, 0x42, host >> 24, host >> 16, host >> 8, host}},
+      {RTA_LENGTH(sizeof request.info), IFLA_LINKINFO},
+      {{{RTA_LENGTH(sizeof "veth"), IFLA_INFO_KIND}, "veth"},
+       {RTA_LENGTH(RTA_LENGTH(sizeof request.info.peer)), IFLA_INFO_DATA},
+       {RTA_LENGTH(sizeof request.info.peer), VETH_INFO_PEER},
+       {{0}, {{RTA_LENGTH(strlen(peer) + 1), IFLA_IFNAME}}, attribute(IFLA_NET_NS_FD, outside)}},
+  };
+  strcpy(request.info.peer.name.value, peer);
+  ask_kernel(&request, sizeof request, "create a network interface, which needs the module veth");
 }
 
-/* Returns the IPv4 address in either form, or 0. */
-uint32_t host_of(const struct sockaddr_in6 *address) {
-  struct sockaddr_in plain;
-  memcpy(&plain, address, sizeof plain);
-  if (address->sin6_family == AF_INET) return ntohl(plain.sin_addr.s_addr);
-  return IN6_IS_ADDR_V4MAPPED(&address->sin6_addr) ? ntohl(address->sin6_addr.s6_addr32[3]) : 0;
+/* Runs an ioctl on an interface of the current network namespace, and returns its flags. */
+static int configure(const char *name, unsigned long command, struct ifreq request) {
+  int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  strcpy(request.ifr_name, name);
+  if (ioctl(any, command, &request)) fail("cannot set up the interface %s", name);
+  close(any);
+  return request.ifr_flags;
+}
+
+static void start_interface(const char *name) {
+  configure(name, SIOCSIFFLAGS,
+            (struct ifreq){.ifr_flags = IFF_UP | IFF_MULTICAST * !!strcmp(name, "lo")});
+}
+
+static void set_address(unsigned long command, uint32_t host) {
+  struct ifreq request = {0};
+  struct sockaddr_in6 address = make_address(AF_INET, (Endpoint){host});
+  memcpy(&request.ifr_addr, &address, sizeof request.ifr_addr);
+  configure("eth0", command, request);
 }
 
 static int listen_on(int port) {
   int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  struct sockaddr_in6 address = make_address(AF_INET, INADDR_ANY, port);
+  struct sockaddr_in6 address = make_address(AF_INET, (Endpoint){INADDR_ANY, port});
   if (bind(listener, (void *)&address, sizeof address) || listen(listener, 16))
     fail("cannot listen on port %d", port);
   return listener;
@@ -143,12 +173,31 @@ static void switch_network(int network) {
  */
 void start_loopback(void) {
   apply_settings();
-  int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
-  if (ioctl(any, SIOCSIFFLAGS, &loopback)) fail("cannot start the loopback interface");
-  close(any);
+  start_interface("lo");
   add_local_route(INADDR_LOOPBACK & IN_CLASSA_NET, 8, INADDR_LOOPBACK);
   add_local_route(INADDR_LOOPBACK, 32, INADDR_LOOPBACK);
+}
+
+static void start_ethernet(const Node *node) {
+  char peer[8];
+  snprintf(peer, sizeof peer, "jail%d", (uint8_t)(node - nodes));
+  add_ethernet(address_of(node), peer, home);
+  set_address(SIOCSIFADDR, address_of(node));
+  set_address(SIOCSIFNETMASK, ~0U << (32 - SUBNET_BITS));
+  switch_network(home);
+  start_interface(peer);
+  switch_network(node->jail->network);
+  start_interface("eth0");
+  /* The kernel notices the carrier in the background. */
+  while (!(configure("eth0", SIOCGIFFLAGS, (struct ifreq){0}) & IFF_RUNNING)) usleep(100);
+}
+
+/* Returns a socket that sends whole IP packets, and receives none. */
+static int open_raw_socket(void) {
+  int fd = socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW);
+  if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &(int){1}, sizeof(int)))
+    fail("cannot create a raw socket");
+  return fd;
 }
 
 void create_network(Node *node) {
@@ -156,10 +205,11 @@ void create_network(Node *node) {
   if (unshare(CLONE_NEWNET)) fail("cannot create a network namespace");
   node->jail->network = open_own_network();
   start_loopback();
-  add_address(address_of(node));
+  start_ethernet(node);
   add_local_route(SUBNET, SUBNET_BITS, address_of(node));
   add_local_route(address_of(node), 32, address_of(node));
   node->jail->relay_listener = listen_on(RELAY_PORT);
+  node->jail->raw_socket = open_raw_socket();
   create_silent_port();
   switch_network(home);
 }
@@ -171,14 +221,4 @@ int open_socket(const Node *node) {
   if (fd < 0) fail("cannot create a socket");
   switch_network(home);
   return fd;
-}
-
-/* Binds a socket to the jail's next free port. The kernel would draw one at random. */
-bool bind_free_port(const Node *node, int socket, struct sockaddr_in6 address) {
-  for (int attempt = 0; attempt < FREE_PORTS; attempt++) {
-    address.sin6_port = htons(FIRST_FREE_PORT + node->jail->used_ports++ % FREE_PORTS);
-    if (bind(socket, (void *)&address, sizeof address) == 0) return true;
-    if (errno != EADDRINUSE) break;
-  }
-  return false;
 }

@@ -1,52 +1,63 @@
 /*
- * Jails. A jail is the root folder and the namespaces of one node: the files of an image, a host
- * name and a network namespace. Changes to the image's files go into the sandbox's memory, and
- * survive restarts of the node.
+ * Jails. A jail is the root folder and the network of one node. Changes to the files of its image
+ * go into the sandbox's memory, and survive restarts of the node. confine.c puts processes into it.
  */
-#include "jails.h"
-#include <limits.h>
-#include <sched.h>
+#include "files.h"
+#include "network.h"
 #include <sys/mount.h>
 #include <sys/xattr.h>
 
 #define JAILS SANDBOX "/schism/jails"
 
-/*
- * Makes absolute paths, and the image's symbolic links, refer to the jail. Relative paths still
- * start at the host's root.
- */
-static void look_into(const Jail *jail) {
-  if (chdir("/") || chroot(jail->root)) fail("cannot enter %s", jail->root);
+/* Creates the missing folders above a path. The image's symbolic links stay inside `root`. */
+static void create_parents_in(int root, const char *path) {
+  char part[PATH_MAX];
+  int parent = dup(root);
+  for (const char *name = path + 1, *slash; (slash = strchr(name, '/')); name = slash + 1) {
+    snprintf(part, sizeof part, "%.*s", (int)(slash - name), name);
+    mkdirat(parent, part, 0755);
+    close(parent);
+    snprintf(part, sizeof part, "%.*s", (int)(slash - path), path);
+    parent = open_in_root(root, part, O_PATH | O_DIRECTORY, 0);
+  }
+  close(parent);
 }
 
-static void look_back(void) {
-  if (chroot(".")) fail("cannot leave a jail");
+/* Opens an absolute path inside a root folder, and creates the file or folder if it is missing. */
+int open_mount_point(const char *root_path, const char *path, bool is_folder) {
+  char full[PATH_MAX];
+  snprintf(full, sizeof full, "%s%s", path, is_folder ? "/" : "");
+  int root = open(root_path, O_PATH | O_CLOEXEC);
+  create_parents_in(root, full);
+  int fd = open_in_root(root, path, O_PATH, 0);
+  if (fd < 0 && !is_folder) fd = open_in_root(root, path, O_RDONLY | O_CREAT, 0644);
+  if (fd < 0) fail("cannot create %s", path);
+  close(root);
+  return fd;
 }
 
 void mount_into_jail(const Node *node, const char *source, const char *target) {
   struct stat file;
-  if (stat(source, &file)) fail("cannot find %s", source);
-  char *resolved = realpath(source, NULL);
-  look_into(node->jail);
-  create_parents(target);
-  if (S_ISDIR(file.st_mode)) mkdir(target, 0755);
-  else mknod(target, S_IFREG | 0644, 0);
-  if (mount(resolved + 1, target, NULL, MS_BIND | MS_REC, NULL)) fail("cannot mount %s", target);
-  look_back();
-  free(resolved);
+  char place[32];
+  /* A volume that is a copy of a link would lead to the host. */
+  if (lstat(source, &file) || S_ISLNK(file.st_mode)) fail("cannot find %s", source);
+  int fd = open_mount_point(node->jail->root, target, S_ISDIR(file.st_mode));
+  snprintf(place, sizeof place, "/proc/self/fd/%d", fd);
+  if (mount(source, place, NULL, MS_BIND | MS_REC, NULL)) fail("cannot mount %s", target);
+  close(fd);
 }
 
 /* A path that ends with a slash becomes a folder. */
 void write_into_jail(const Node *node, const char *path, mode_t mode, Bytes content) {
-  look_into(node->jail);
-  create_parents(path);
+  int root = open(node->jail->root, O_PATH | O_CLOEXEC);
+  create_parents_in(root, path);
   if (path[strlen(path) - 1] != '/') {
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+    int fd = open_in_root(root, path, O_WRONLY | O_CREAT | O_TRUNC | O_NONBLOCK, mode & 07777);
     if (fd < 0 || write(fd, content.data, content.size) < 0 || fchmod(fd, mode))
       fail("cannot write %s", path);
     close(fd);
   }
-  look_back();
+  close(root);
 }
 
 /*
@@ -70,50 +81,24 @@ static void mount_root(Node *node, const char *image) {
   snprintf(options, sizeof options, "lowerdir=/proc/self/fd/%d,upperdir=up,workdir=work%s", lower,
            choose_attributes(folder));
   if (lower < 0 || chdir(folder) || mkdir("up", 0755) || mkdir("work", 0755) ||
-      mkdir("root", 0755) || mount("image", "root", "overlay", 0, options))
+      mkdir("root", 0755) || mount("image", "root", "overlay", MS_NOSUID | MS_NODEV, options))
     fail("cannot mount an overlay file system, which needs Linux 5.11");
   close(lower);
 
-  mount_into_jail(node, SANDBOX "/dev", "/dev");
-  mount_into_jail(node, SANDBOX "/proc", "/proc");
+  char devices[64];
+  snprintf(devices, sizeof devices, "%sdev", folder);
+  create_devices(devices);
+  mount_into_jail(node, devices, "/dev");
   mount_into_jail(node, SANDBOX "/sys", "/sys");
 }
 
-/*
- * Drops the jail's System V objects and message queues. The supervisor uses none, so it can stay
- * in the new namespace.
- */
-void renew_ipc(const Node *node) {
-  Jail *jail = node->jail;
-  if (jail->ipc >= 0) close(jail->ipc);
-  if (unshare(CLONE_NEWIPC) || (jail->ipc = open("/proc/self/ns/ipc", O_RDONLY | O_CLOEXEC)) < 0)
-    fail("cannot create an IPC namespace");
-}
-
-/* With an empty `image`, the jail has the sandbox's own files. */
-void create_jail(Node *node, const char *hostname, const char *image, uid_t user, gid_t group) {
+void create_jail(Node *node, JailSettings settings) {
   Jail *jail = node->jail = resize(NULL, sizeof *jail);
-  *jail = (Jail){.root = SANDBOX, .user = user, .group = group, .ipc = -1};
-  snprintf(jail->hostname, sizeof jail->hostname, "%s", hostname);
-  if (*image) mount_root(node, image);
+  *jail = (Jail){settings, SANDBOX};
+  jail->settings.hostname = strndup(settings.hostname, HOST_NAME_MAX);
+  jail->settings.image = strdup(settings.image);
+  if (*settings.image) mount_root(node, settings.image);
   create_network(node);
-  renew_ipc(node);
-}
-
-/* Called in a new process tree. Returns the folder that must become its root. */
-const char *enter_jail(const Node *node) {
-  const Jail *jail = node->jail;
-  if (!jail) return SANDBOX;
-  if (setns(jail->network, CLONE_NEWNET)) fail("cannot enter a network namespace");
-  if (setns(jail->ipc, CLONE_NEWIPC)) fail("cannot enter an IPC namespace");
-  /* In a user namespace of its own, a server has no privileges over the host even if schism has. */
-  become_root();
-  if (unshare(CLONE_NEWUTS) || sethostname(jail->hostname, strlen(jail->hostname)))
-    fail("cannot set the host name");
-  /* As in a container, a server's input is empty. */
-  if (strcmp(jail->root, SANDBOX) && dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), 0) < 0)
-    fail("cannot open /dev/null");
-  return jail->root;
 }
 
 /* Returns one line "PID IS_STOPPED COMMAND" for each process, valid until the next call. */

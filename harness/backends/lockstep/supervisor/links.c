@@ -1,9 +1,10 @@
 /* The directed links between jails: how long a packet takes, and whether it gets through. */
-#include "jails.h"
+#include "network.h"
 
 /* As between the machines of one data center. */
 #define MIN_LATENCY (50 * MICROSECOND)
 #define MAX_LATENCY (250 * MICROSECOND)
+#define MILLION 1000000
 
 Link *find_link(const Node *from, const Node *to) {
   static Link links[MAX_NODES][MAX_NODES];
@@ -29,23 +30,47 @@ static double draw_jitter(Distribution distribution) {
   return 1 / largest - 1.5;
 }
 
-long draw_latency(const Link *link) {
+/* Returns whether a fault hits the next packet. `burst` is how many it hits in a row. */
+static bool hits(PacketFault *fault, long burst) {
+  if (!fault->rate) return false;
+  /* Between bursts, the chance is such that the share of all packets is the rate. */
+  long others = burst * (MILLION - fault->rate) + fault->rate;
+  if (fault->left == 0 && (long)(next_random(&schedule_random) % others) < fault->rate)
+    fault->left = burst;
+  bool is_hit = fault->left > 0;
+  fault->left -= is_hit;
+  fault->packets++;
+  fault->touched += is_hit;
+  return is_hit;
+}
+
+long draw_latency(Link *link) {
   long usual = MIN_LATENCY + next_random(&schedule_random) % (MAX_LATENCY - MIN_LATENCY);
   long delay = link->delay ? link->delay + link->jitter * draw_jitter(link->distribution) : 0;
-  return usual + (delay > 0 ? delay : 0);
+  PacketFault *reordering = &link->faults[REORDERING];
+  return usual + later(0, delay) + (hits(reordering, 1) ? reordering->extent : 0);
 }
 
 /* Returns whether a packet gets through now, and counts it if it does not. */
 bool admit_packet(Link *link) {
   if (link->is_cut) link->dropped++;
   else if (link->is_held) link->held++;
-  return !link->is_cut && !link->is_held;
+  else return !hits(&link->faults[LOSS], later(1, link->faults[LOSS].extent));
+  return false;
 }
 
-/* Sends a packet there and back. Returns how long that takes, or -1 if a link stops it. */
-long measure_round_trip(const Node *from, const Node *to) {
+/* Returns how often the next packet travels over the link. */
+int count_copies(Link *link) { return 1 + hits(&link->faults[DUPLICATION], 1); }
+
+/*
+ * Sends a packet there and back. Returns how long that takes, or -1 if a link stops it, and sets
+ * how often the answer arrives.
+ */
+long measure_round_trip(const Node *from, const Node *to, long *answers) {
   Link *there = find_link(from, to), *back = find_link(to, from);
+  *answers = 0;
   if (!admit_packet(there) || !admit_packet(back)) return -1;
+  for (int requests = count_copies(there); requests > 0; requests--) *answers += count_copies(back);
   long first_half = draw_latency(there);
   return first_half + draw_latency(back);
 }

@@ -3,7 +3,6 @@
  * protocol.def for the protocol.
  */
 #include "supervisor.h"
-#include <sched.h>
 #include <stddef.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -69,14 +68,17 @@ static void end_all_trees(void) {
 
 int main(int argc, char **argv) {
   if (argc < 3) fail("usage: supervisor SEED SPIN_LIMIT_MS [TRACE_FILE]");
+  /* `enter_namespaces` starts this program again, as process 1. */
+  if (getpid() != 1) {
+    stay_on_one_processor();
+    enter_namespaces(argv);
+  }
   schedule_random = strtoull(argv[1], NULL, 10);
   spin_limit = atol(argv[2]) * MILLISECOND;
   if (argc > 3 && !(trace = fopen(argv[3], "we"))) fail("cannot write %s", argv[3]);
 
-  stay_on_one_processor();
   raise_file_limit();
   signal(SIGPIPE, SIG_IGN);
-  enter_namespaces();
   create_sandbox();
   start_watchdog();
   serve_commands();

@@ -4,7 +4,7 @@
  * behind the data. On a cut link, the oldest packet is sent again after doubling timeouts, as TCP
  * does, so a connection recovers some time after the partition has healed.
  */
-#include "jails.h"
+#include "network.h"
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 
@@ -39,6 +39,9 @@ typedef struct {
   Packet *first, *last;
   size_t size;
   long retry_timeout;
+  /* Since when the oldest packet has not got through, and since when the peer is cut off; or 0. */
+  long stuck_since, silent_since;
+  Patience patience; /* valid while one of the two is set */
   bool has_news;     /* the socket may have data, a close or an error */
   bool has_failed;   /* the socket has an error */
   bool is_full;      /* the socket takes no more data */
@@ -95,7 +98,7 @@ static void remove_packet(Stream *stream) {
   Packet *packet = stream->first;
   stream->first = packet->next;
   stream->size -= packet->size;
-  stream->retry_timeout = 0;
+  stream->retry_timeout = stream->stuck_since = 0;
   free(packet);
 }
 
@@ -142,12 +145,34 @@ static long deliver_packets(Connection *connection, Stream *stream, Stream *reve
     if (stream->first->due > now()) return stream->first->due;
     if (admit_packet(stream->link)) deliver_packet(connection, stream, reverse);
     else {
+      if (!stream->stuck_since && !stream->silent_since)
+        stream->patience = read_patience(stream->from);
+      stream->stuck_since = stream->stuck_since ?: now();
       long doubled = earlier(2 * stream->retry_timeout, MAX_RETRY_TIMEOUT);
       stream->retry_timeout = doubled ? doubled : MIN_RETRY_TIMEOUT;
       stream->first->due = now() + stream->retry_timeout;
     }
   }
   return NEVER;
+}
+
+/* Ends the connection for a sender that has waited too long. Returns when that is due. */
+static long watch_patience(Stream *stream, const Stream *reverse) {
+  bool is_cut_off = stream->link->is_cut || reverse->link->is_cut;
+  if (is_cut_off && !stream->stuck_since && !stream->silent_since)
+    stream->patience = read_patience(stream->from);
+  stream->silent_since = is_cut_off ? stream->silent_since ?: now() : 0;
+  long deadline = stream->was_reset      ? NEVER
+                  : stream->stuck_since  ? stream->stuck_since + stream->patience.data
+                  : stream->silent_since ? stream->silent_since + stream->patience.silence
+                                         : NEVER;
+  if (deadline > now()) return earlier(deadline, NEVER);
+  time_out(stream->from);
+  /* The peer learns of it when the link lets a packet through again. */
+  while (stream->first) remove_packet(stream);
+  add_packet(stream, RESET, "", 0);
+  stream->was_reset = true;
+  return now();
 }
 
 static void close_connection(Connection *connection) {
@@ -187,6 +212,7 @@ long move_packets(void) {
     for (int i = 0; i < 2; i++) {
       collect_packets(&streams[i]);
       next = earlier(next, deliver_packets(connection, &streams[i], &streams[1 - i]));
+      next = earlier(next, watch_patience(&streams[i], &streams[1 - i]));
       /* The window has opened again, and no thread may be running to cause another visit. */
       if (streams[i].has_news && !streams[i].was_reset && streams[i].size < WINDOW) next = now();
     }
@@ -199,7 +225,7 @@ long move_packets(void) {
 }
 
 /* Lets the backlog of a link that was held through in bursts, with stalls between them. */
-void release_link(const Link *link) {
+void release_link(Link *link) {
   FOR_EACH(Connection, connection, connections)
     for (Stream *stream = connection->streams; stream < connection->streams + 2; stream++) {
       if (stream->link != link) continue;

@@ -64,7 +64,7 @@ static void wait_for_watched(Thread *thread, Timeout timeout, bool has_sets) {
    */
   if (!timeout.fraction_unit && (is_ready || (int)argument(thread, timeout.index) == 0)) return;
   run_without_waiting(thread, timeout);
-  if (timeout.fraction_unit)
+  if (timeout.fraction_unit && thread->registers.orig_rax != SYS_epoll_pwait2)
     write_duration(thread, argument(thread, timeout.index), deadline - now(),
                    timeout.fraction_unit);
 }
@@ -78,8 +78,9 @@ static bool watch_descriptor(Thread *thread, int fd, short events) {
 }
 
 void handle_epoll_wait(Thread *thread) {
+  long fraction_unit = thread->registers.orig_rax == SYS_epoll_pwait2 ? 1 : 0;
   if (watch_descriptor(thread, argument(thread, 0), POLLIN))
-    wait_for_watched(thread, (Timeout){3, 0}, false);
+    wait_for_watched(thread, (Timeout){3, fraction_unit}, false);
 }
 
 void handle_poll(Thread *thread) {

@@ -1,21 +1,17 @@
 /*
- * Power failures. Half of them lose every unsynced change. The others keep a random prefix of the
- * journal and of each file's writes, and may tear the first lost write of a file at a sector
- * boundary. A synced change is not in the log, so it survives.
+ * Power failures. A third of them lose every unsynced change. In the others, each page or each
+ * sector goes back to one of its earlier contents, whatever happens to its neighbours. A synced
+ * change is not in the log, so it survives.
  */
 #include "faults.h"
-#include <linux/openat2.h>
-#include <sys/sendfile.h>
 
-#define SECTOR 512
-/* Linux writes a change back after this time even without a sync. */
-#define WRITE_BACK_TIME (30 * SECOND)
+#define SECTOR 512L
 
-static void write_back_old_changes(Unsynced *log) {
-  for (size_t i = 0; i < log->count; i++)
-    log->changes[i].is_durable = log->changes[i].time + WRITE_BACK_TIME <= now();
-  drop_durable_changes(log);
-}
+/* How one power failure treats the content of files. */
+typedef struct {
+  long unit; /* the bytes that survive together; 0 if nothing survives */
+  long first_number, last_number;
+} Failure;
 
 /* Draws the number of a change in the log, or the number before the first. */
 static long draw_number(const Unsynced *log, uint64_t *random) {
@@ -23,119 +19,131 @@ static long draw_number(const Unsynced *log, uint64_t *random) {
   return count == 0 ? 0 : log->changes[count - 1].number;
 }
 
-/* Shortens a write to its last sectors, so that the first ones survive its undoing. */
-static void tear(Unsynced *log, Change *write, uint64_t *random) {
-  long first = write->offset / SECTOR + 1, last = (write->offset + write->length - 1) / SECTOR;
-  if (first > last) return;
-  long cut = (first + next_random(random) % (last - first + 1)) * SECTOR;
-  size_t kept = earlier(cut - write->offset, write->old.size);
-  write->old.size -= kept;
-  log->old_bytes -= kept;
-  memmove(write->old.data, write->old.data + kept, write->old.size);
-  write->offset = cut;
-  write->old_size = later(write->old_size, cut);
-}
-
-static void keep_some_changes(Unsynced *log, uint64_t *random) {
-  sync_file(log, NULL, draw_number(log, random));
-  /* A marked file has lost a change, and so loses all later ones. */
+/* ext4 keeps a prefix of its journal. POSIX allows any names, and any earlier size of each file. */
+static void keep_some_metadata(Unsynced *log, uint64_t *random) {
   FOR_EACH(DataFile, file, log->files) {
     file->last_kept = draw_number(log, random);
-    file->is_marked = false;
+    file->seed = next_random(random);
   }
-  for (size_t i = 0; i < log->count; i++) {
-    Change *change = &log->changes[i];
-    if (change->kind > TRUNCATE || change->file->is_marked) continue;
-    change->is_durable = change->kind == WRITE && change->number <= change->file->last_kept;
-    change->file->is_marked = !change->is_durable;
-    if (change->kind == WRITE && !change->is_durable) tear(log, change, random);
-  }
+  if (log->rules == EXT4) return sync_file(log, NULL, draw_number(log, random));
+  for (Change *change = log->changes; change < log->changes + log->count; change++)
+    change->is_durable = change->kind == NAMING
+                             ? next_random(random) % 2
+                             : change->kind == RESIZE && change->number <= change->file->last_kept;
   drop_durable_changes(log);
 }
 
-/* Returns by how many bytes the file has become shorter. */
-static long undo_content(const Change *change) {
-  int fd = reopen(change->file->fd, O_WRONLY);
-  long size = lseek(fd, 0, SEEK_END);
-  long old_size = change->kind == WRITE ? earlier(size, change->old_size) : change->old_size;
-  if (fd < 0 || pwrite(fd, change->old.data, change->old.size, change->offset) < 0 ||
-      ftruncate(fd, old_size))
+/* Whether the part of a write at this offset has reached the disk. */
+static bool survives(Failure failure, const Change *write, long offset) {
+  const DataFile *file = write->file;
+  if (!failure.unit || write->number > file->first_lost) return false;
+  /* The kernel often writes a file back from its start, so a long file may lose only its end. */
+  if (file->seed % 2 && write->number <= file->last_kept) return true;
+  uint64_t state = file->seed + offset / failure.unit, fate = next_random(&state);
+  if (fate % 3 < 2) return fate % 3;
+  long span = failure.last_number - failure.first_number + 1;
+  return write->number <= failure.first_number + (long)(next_random(&state) % span);
+}
+
+/* Writes the earlier content of some bytes back. Those that did not exist become zeros. */
+static void put_back(int fd, const Change *change, long start, long end) {
+  static const char zeros[PAGE];
+  long old_end = later(start, earlier(end, change->offset + change->old.size));
+  if ((old_end > start &&
+       pwrite(fd, change->old.data + (start - change->offset), old_end - start, start) < 0) ||
+      pwrite(fd, zeros, end - old_end, old_end) < 0)
     fail("cannot undo a write");
-  close(fd);
-  return size - old_size;
 }
 
-/* A file without a name cannot get one again, so a copy takes its place. */
-static void restore_file(const DataFile *file, const char *path) {
-  struct stat status;
-  int copy = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (copy < 0 || fstat(file->fd, &status) || fchown(copy, status.st_uid, status.st_gid) ||
-      fchmod(copy, status.st_mode))
-    fail("cannot restore %s", path);
-  for (off_t offset = 0; offset < status.st_size;)
-    if (TEMP_FAILURE_RETRY(sendfile(copy, file->fd, &offset, status.st_size)) <= 0)
-      fail("cannot restore %s", path);
-  close(copy);
-}
-
-static void undo_name(const Change *change) {
-  if (change->kind == RENAME && rename(change->path, change->from))
-    fail("cannot undo the rename of %s", change->from);
-  /*
-   * After an unlink, something that the log does not know may have taken the name, such as a
-   * socket.
-   */
-  if (change->kind != RENAME) unlink(change->path);
-  if (change->removed) restore_file(change->removed, change->path);
-}
-
-static Loss undo_all(Unsynced *log) {
-  Loss loss = {0};
-  FOR_EACH(DataFile, file, log->files) file->is_marked = false;
-  /* Contents come first, because restoring a name copies the content. */
-  for (size_t i = log->count; i-- > 0;) {
-    Change *change = &log->changes[i];
-    if (change->kind > TRUNCATE) continue;
-    loss.bytes += undo_content(change);
-    loss.files += !change->file->is_marked;
-    change->file->is_marked = true;
+/* Returns whether any of it was lost. */
+static bool undo_write(const Unsynced *log, Failure failure, int fd, const Change *write) {
+  DataFile *file = write->file;
+  long unit = failure.unit ?: PAGE, end = write->offset + write->length, first_lost = end;
+  for (long start = write->offset, stop; start < end; start = stop) {
+    stop = earlier(end, (start / unit + 1) * unit);
+    if (survives(failure, write, start)) continue;
+    put_back(fd, write, start, stop);
+    if (stop > write->old_size) first_lost = earlier(first_lost, start);
+    file->is_marked = true;
   }
-  for (size_t i = log->count; i-- > 0;)
-    if (log->changes[i].kind > TRUNCATE) undo_name(&log->changes[i]);
+  if (write->old_size == KEEPS_SIZE) return file->is_marked;
+  /* ext4 writes appended bytes before the size that covers them. POSIX may leave a hole. */
+  bool is_size_lost =
+      log->rules == EXT4 ? first_lost < end : !failure.unit || write->number > file->last_kept;
+  bool is_torn = log->rules == EXT4 && first_lost > write->offset;
+  if (is_size_lost)
+    file->size =
+        earlier(file->size, is_torn ? later(first_lost, write->old_size) : write->old_size);
+  return file->is_marked || is_size_lost;
+}
+
+/* Undoes the changes of one file, from the newest to the oldest. */
+static void undo_content(const Unsynced *log, Failure failure, DataFile *file, Loss *loss) {
+  int fd = reopen(file->fd, O_WRONLY);
+  long size = file->size = lseek(fd, 0, SEEK_END);
+  bool has_lost = file->is_marked = false;
+  for (size_t i = log->count; i-- > 0;) {
+    const Change *change = &log->changes[i];
+    if (change->file != file) continue;
+    if (change->kind == WRITE) has_lost |= undo_write(log, failure, fd, change);
+    else {
+      put_back(fd, change, change->offset, change->offset + change->old.size);
+      file->size = change->old_size;
+      has_lost = true;
+    }
+  }
+  if (ftruncate(fd, file->size)) fail("cannot undo a write");
+  close(fd);
+  loss->files += has_lost;
+  loss->bytes += later(0, size - file->size);
+}
+
+static Loss undo_changes(Unsynced *log, Failure failure) {
+  FOR_EACH(DataFile, file, log->files) {
+    file->first_lost = LONG_MAX;
+    file->is_marked = false;
+  }
+  /* A file that loses a resize also loses all later writes. */
+  for (size_t i = log->count; i-- > 0;) {
+    const Change *change = &log->changes[i];
+    if (change->file) change->file->is_marked = true;
+    if (change->kind == RESIZE) change->file->first_lost = change->number;
+  }
+  Loss loss = {0};
+  FOR_EACH(DataFile, file, log->files)
+    if (file->is_marked) undo_content(log, failure, file, &loss);
+  /* Names come last, because restoring one may copy the content. */
+  restore_names(log);
   sync_all(log, log->last_number);
-  loss.bytes = later(loss.bytes, 0);
   return loss;
 }
 
 /* No process may have the files open. */
 Loss cut_power(Unsynced *log, uint64_t seed) {
+  record_all_stores(log);
+  forget_mappings(log);
   write_back_old_changes(log);
-  if (next_random(&seed) % 2) keep_some_changes(log, &seed);
-  return undo_all(log);
+  if (log->count == 0 || next_random(&seed) % 3 == 0) return undo_changes(log, (Failure){0});
+  Failure failure = {next_random(&seed) % 4 ? SECTOR : PAGE, log->changes[0].number,
+                     log->last_number};
+  keep_some_metadata(log, &seed);
+  return undo_changes(log, failure);
 }
 
 /*
  * Writes two bytes to a file without a name, syncs only the first, and looks which of them survive
  * a power failure.
  */
-void test_power_failure(const char *folder, bool *has_lost_unsynced, bool *has_kept_synced) {
+void test_power_failure(int folder, bool *has_lost_unsynced, bool *has_kept_synced) {
   Unsynced log = {0};
-  char path[PATH_MAX];
-  snprintf(path, sizeof path, "%s/.schism-power-test", folder);
-  /*
-   * Behind a link, `is_on_disk` would recognize no file, so the test must fail. The link might also
-   * lead to the host.
-   */
-  struct open_how how = {O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600, RESOLVE_NO_SYMLINKS};
-  int fd = syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how);
+  int fd = openat(folder, ".", O_RDWR | O_TMPFILE | O_CLOEXEC, 0600);
   if (fd < 0) return;
-  unlink(path);
   for (long offset = 0; offset < 2; offset++) {
     record_write(&log, fd, offset, 1);
-    if (write(fd, "x", 1) != 1) fail("cannot write to %s", folder);
+    if (write(fd, "x", 1) != 1) fail("cannot write to a data folder");
     if (offset == 0) sync_file(&log, log.files, log.last_number);
   }
-  undo_all(&log);
+  undo_changes(&log, (Failure){0});
   *has_lost_unsynced = lseek(fd, 0, SEEK_END) < 2;
   *has_kept_synced = lseek(fd, 0, SEEK_END) > 0;
   free(log.changes);

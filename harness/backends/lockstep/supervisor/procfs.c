@@ -2,13 +2,14 @@
  * The files of /proc that show the host's load, mounts or random numbers. The supervisor answers
  * reads of them with fixed texts.
  */
-#include "supervisor.h"
+#include "files.h"
+#include "network.h"
 #include <fnmatch.h>
-#include <limits.h>
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
-#define RESIDENT_PAGES 8192
+#define RESIDENT_PAGES (RESIDENT_KB / 4)
+#define MAX_TEXT (1 << 20)
 
 /* Prints the replacement of a file. `real` is the kernel's text. */
 typedef void Printer(FILE *out, const char *real, Thread *reader);
@@ -20,12 +21,27 @@ typedef void Printer(FILE *out, const char *real, Thread *reader);
 PRINTER(print_meminfo) {
   fprintf(out, "MemTotal: %ld kB\nMemFree: %ld kB\nMemAvailable: %ld kB\n", MEMORY_KB, FREE_KB,
           FREE_KB);
-  fputs("Buffers: 0 kB\nCached: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n", out);
+  const char *unused[] = {"Buffers",  "Cached", "SwapCached", "Active", "Inactive",    "SwapTotal",
+                          "SwapFree", "Dirty",  "Shmem",      "Slab",   "SReclaimable"};
+  for (size_t i = 0; i < LENGTH(unused); i++) fprintf(out, "%s: 0 kB\n", unused[i]);
+  fputs("HugePages_Total: 0\nHugePages_Free: 0\nHugepagesize: 2048 kB\n", out);
 }
 
+/* Prints the first line of a text that starts with this name, if there is one. */
+static void copy_line(FILE *out, const char *text, const char *name) {
+  const char *line = find_line(text, name);
+  if (line) fprintf(out, "%.*s\n", (int)strcspn(line, "\n"), line);
+}
+
+/* The flags are those of the host, which the instruction CPUID shows anyway. */
 PRINTER(print_cpuinfo) {
-  for (int i = 0; i < PROCESSORS; i++)
-    fprintf(out, "processor\t: %d\nmodel name\t: virtual\ncpu MHz\t\t: 1000.000\n\n", i);
+  for (int i = 0; i < PROCESSORS; i++) {
+    fprintf(out, "processor\t: %d\n", i);
+    const char *kept[] = {"vendor_id", "cpu family", "model\t", "flags"};
+    for (size_t j = 0; j < LENGTH(kept); j++) copy_line(out, real, kept[j]);
+    fprintf(out, "model name\t: virtual\ncpu MHz\t\t: 1000.000\nphysical id\t: 0\n");
+    fprintf(out, "siblings\t: %1$d\ncore id\t\t: %2$d\ncpu cores\t: %1$d\n\n", PROCESSORS, i);
+  }
 }
 
 PRINTER(print_system_stat) {
@@ -55,23 +71,82 @@ PRINTER(print_process_stat) {
   sscanf(name_end, ") %c %d %d %d", &state, &parent, &group, &session);
   fprintf(out, "%.*s) %c %d %d %d", (int)(name_end - real), real, state == 'Z' ? 'Z' : 'S', parent,
           group, session);
+  const Thread *owner = find_inner_thread(reader, atoi(real));
   const char *field = name_end;
   for (int number = 3; (field = strchr(field + 1, ' ')); number++) {
     bool is_stable = number == 18 || number == 20 || (number >= 25 && number <= 28);
+    long fixed = number == 24            ? RESIDENT_PAGES
+                 : number == 14 && owner ? owner->process->used / TICK
+                                         : 0;
     if (is_stable) fprintf(out, " %llu", strtoull(field, NULL, 10));
-    else if (number > 6) fprintf(out, " %d", number == 24 ? RESIDENT_PAGES : 0);
+    else if (number > 6) fprintf(out, " %ld", fixed);
   }
   fputc('\n', out);
 }
 
 PRINTER(print_process_status) {
-  const char *kept[] = {"Name:", "Tgid:", "Pid:", "PPid:", "Uid:", "Gid:", "Threads:"};
-  for (const char *line = real, *end; (end = strchr(line, '\n')); line = end + 1)
-    for (size_t i = 0; i < LENGTH(kept); i++)
-      if (!strncmp(line, kept[i], strlen(kept[i]))) fwrite(line, 1, end + 1 - line, out);
-  fprintf(out, "State:\t%s\n", strstr(real, "State:\tZ") ? "Z (zombie)" : "S (sleeping)");
-  fprintf(out, "VmSize:\t%1$d kB\nVmRSS:\t%1$d kB\n", RESIDENT_PAGES * 4);
+  const char *kept[] = {"Name:",    "Umask:",  "Tgid:",   "Pid:",    "PPid:",
+                        "Threads:", "SigBlk:", "SigIgn:", "SigCgt:", "NoNewPrivs:"};
+  for (size_t i = 0; i < LENGTH(kept); i++) copy_line(out, real, kept[i]);
+  fprintf(out, "State:\t%s\nTracerPid:\t0\n",
+          strstr(real, "State:\tZ") ? "Z (zombie)" : "S (sleeping)");
+  const Thread *owner = find_inner_thread(reader, find_field(real, "Pid:", 10));
+  Identity identity = owner ? owner->identity : (Identity){0};
+  const char *format = "%1$s:\t%2$u\t%3$u\t%4$u\t%3$u\n";
+  fprintf(out, format, "Uid", identity.user.real, identity.user.effective, identity.user.saved);
+  fprintf(out, format, "Gid", identity.group.real, identity.group.effective, identity.group.saved);
+  fputs("Groups:\t", out);
+  for (int i = 0; i < identity.group_count; i++) fprintf(out, "%u ", identity.groups[i]);
+  fprintf(out, "\nVmPeak:\t%1$ld kB\nVmSize:\t%1$ld kB\nVmHWM:\t%1$ld kB\nVmRSS:\t%1$ld kB\n",
+          RESIDENT_KB);
+  fprintf(out, "Cpus_allowed:\t%lx\nCpus_allowed_list:\t0-%d\n", ALL_PROCESSORS, PROCESSORS - 1);
+  fputs("Mems_allowed:\t1\nvoluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n", out);
 }
+
+typedef struct {
+  char text[96];
+} SocketRow;
+
+/* Reads a line of /proc/net/tcp or udp. Returns false if the socket is the supervisor's own. */
+static bool read_socket_row(const Node *node, const char *line, SocketRow *row) {
+  char own[33], other[33];
+  unsigned port, other_port, state;
+  if (sscanf(line, "%*d: %32[0-9A-F]:%x %32[0-9A-F]:%x %x", own, &port, other, &other_port,
+             &state) != 5)
+    return false;
+  uint32_t host = ntohl(strtoul(own + later(0, strlen(own) - 8), NULL, 16));
+  if (node->jail && (port >= CLOSED_PORT || find_other_node(node, host))) return false;
+  if (node->jail && other_port == RELAY_PORT) other_port = find_server_port(node, port);
+  sprintf(row->text, "%s:%04X %s:%04X %02X", own, port, other, other_port, state);
+  return true;
+}
+
+/* Keeps the addresses and the states. The kernel's order follows a random hash. */
+PRINTER(print_sockets) {
+  Bytes rows = {0};
+  SocketRow row;
+  copy_line(out, real, "");
+  for (const char *line = real; (line = strchr(line, '\n')); line++)
+    if (read_socket_row(reader->process->tree->node, line + 1, &row))
+      append(&rows, &row, sizeof row);
+  size_t count = rows.size / sizeof row;
+  if (count > 0) qsort(rows.data, count, sizeof row, (__compar_fn_t)strcmp);
+  for (size_t i = 0; i < count; i++)
+    fprintf(out, "%4zu: %s 00000000:00000000 00:00000000 00000000     0        0 0 1 0\n", i,
+            rows.data + i * sizeof row);
+  free(rows.data);
+}
+
+/* Keeps the two lines of titles, and the names of the interfaces. */
+PRINTER(print_interfaces) {
+  for (const char *line = real, *end; (end = strchr(line, '\n')); line = end + 1) {
+    const char *colon = memchr(line, ':', end - line);
+    fwrite(line, 1, (colon ?: end) + 1 - line, out);
+    if (colon) fputs(" 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n", out);
+  }
+}
+
+PRINTER(print_unchanged) { fputs(real, out); }
 
 /* The first pattern that matches counts. */
 static const struct {
@@ -91,9 +166,14 @@ static const struct {
     {"/[0-9]*/schedstat", .text = "0 0 0\n"},
     {"/[0-9]*/mounts", .text = "sandbox / tmpfs rw 0 0\n"},
     {"/[0-9]*/mountinfo", .text = "1 1 0:1 / / rw - tmpfs sandbox rw\n"},
-    {"/[0-9]*/cgroup", .text = ""},
+    {"/[0-9]*/cgroup", .text = "0::/\n"},
     {"/[0-9]*/smaps*", .text = ""},
-    {"/[0-9]*/io", .text = ""},
+    {"/[0-9]*/io", .text = "rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\nread_bytes: 0\nwrite_bytes: 0\n"
+                           "cancelled_write_bytes: 0\n"},
+    {"/[0-9]*/net/[tu][cd]p", .print = print_sockets},
+    {"/[0-9]*/net/[tu][cd]p6", .print = print_sockets},
+    {"/[0-9]*/net/dev", .print = print_interfaces},
+    {"/[0-9]*/net/route", .print = print_unchanged},
     {"/[0-9]*/net/*", .text = ""},
     {"/cgroups", .text = ""},
     {"/diskstats", .text = ""},
@@ -102,19 +182,22 @@ static const struct {
 };
 
 static void answer_with_text(Thread *thread, int copy, const char *text, size_t length) {
-  long call = thread->registers.orig_rax;
-  bool has_offset = call == SYS_pread64 || call == SYS_preadv;
-  size_t offset = has_offset ? argument(thread, 3) : lseek(copy, 0, SEEK_CUR);
+  bool has_offset = find_position(thread) != -1;
+  size_t offset = has_offset ? find_position(thread) : lseek(copy, 0, SEEK_CUR);
   if (offset >= length || measure_buffers(thread) == 0) return answer(thread, 0);
   size_t size = fill_buffers(thread, 0, text + offset, length - offset);
   if (!has_offset) lseek(copy, offset + size, SEEK_SET);
   answer(thread, size > 0 ? (long)size : -EFAULT);
 }
 
+bool is_in_proc(int fd) {
+  struct statfs system;
+  return !fstatfs(fd, &system) && system.f_type == PROC_SUPER_MAGIC;
+}
+
 /* Completes a read if the descriptor is one of the replaced files. Returns whether it is. */
 bool read_proc_file(Thread *thread, int copy) {
-  struct statfs system;
-  if (fstatfs(copy, &system) || system.f_type != PROC_SUPER_MAGIC) return false;
+  if (!is_in_proc(copy)) return false;
   char link[32], path[PATH_MAX] = "";
   snprintf(link, sizeof link, "/proc/self/fd/%d", copy);
   const char *name = readlink(link, path, sizeof path - 1) > 0 ? strstr(path, "/proc/") : NULL;
@@ -123,7 +206,7 @@ bool read_proc_file(Thread *thread, int copy) {
 
   for (size_t i = 0; i < LENGTH(replacements); i++) {
     if (fnmatch(replacements[i].pattern, name, 0)) continue;
-    char real[4096], text[4096];
+    static char real[MAX_TEXT], text[MAX_TEXT];
     FILE *out = fmemopen(text, sizeof text, "w");
     if (replacements[i].text) fputs(replacements[i].text, out);
     else {

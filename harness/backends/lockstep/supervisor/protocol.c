@@ -42,6 +42,8 @@ static void end_message(void) {
   if (events.size > MAX_WAITING_EVENTS) pause_after_turn();
 }
 
+void discard_events(void) { events.size = 0; }
+
 void flush_events(void) {
   for (size_t sent = 0; sent < events.size;) {
     ssize_t size = TEMP_FAILURE_RETRY(write(1, events.data + sent, events.size - sent));

@@ -47,3 +47,4 @@
 /* protocol.c */
 void serve_commands(void);
 void flush_events(void);
+void discard_events(void);

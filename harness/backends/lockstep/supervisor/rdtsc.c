@@ -23,9 +23,8 @@ static bool has_lost_handler(const Thread *thread) {
 
 /* Returns the address of a `syscall` instruction that every process has. */
 static long find_syscall_instruction(void) {
-  const char *vdso = (const char *)clock_page - VDSO_SIZE;
-  const char *found = memmem(vdso, VDSO_SIZE, "\x0f\x05", 2);
-  return VDSO_ADDRESS + (found - vdso);
+  const char *found = memmem(vdso_code, VDSO_SIZE, "\x0f\x05", 2);
+  return VDSO_ADDRESS + (found - vdso_code);
 }
 
 /*

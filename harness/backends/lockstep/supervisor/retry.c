@@ -1,10 +1,11 @@
 /*
- * Calls that cannot be polled: waiting for a child, a file lock or a System V semaphore. The kernel
- * runs the form of the call that does not wait. If that fails, the thread is held, and tries again
- * later.
+ * Calls that cannot be polled: waiting for a child, a file lock, a semaphore or a message. The
+ * kernel runs the form of the call that does not wait. If that fails, the thread is held, and tries
+ * again later.
  */
 #include "supervisor.h"
 #include <sys/file.h>
+#include <sys/msg.h>
 #include <sys/resource.h>
 #include <sys/sem.h>
 
@@ -53,11 +54,17 @@ void handle_child_wait(Thread *thread) {
   else if (result == 0 && rewind_call(thread)) wait_for(thread, WAITS_FOR_CHILD, NEVER);
 }
 
-static void try_until(Thread *thread, Registers attempt, long deadline) {
+/* Holds a thread whose call would block, and that nothing would wake. It fails at the deadline. */
+void retry_later(Thread *thread, long deadline) {
+  if (now() >= deadline) answer(thread, -EAGAIN);
+  else wait_for(thread, WAITS_FOR_TIME, earlier(deadline, now() + RETRY_INTERVAL));
+}
+
+/* `error` is the result with which the attempt says that the call would block. */
+static void try_until(Thread *thread, Registers attempt, int error, long deadline) {
   if (has_signal(thread)) return;
-  long result = run_call(thread, attempt);
-  if (result == -EAGAIN && now() < deadline && rewind_call(thread))
-    wait_for(thread, WAITS_FOR_TIME, earlier(deadline, now() + RETRY_INTERVAL));
+  if (run_call(thread, attempt) == -error && now() < deadline && rewind_call(thread))
+    retry_later(thread, deadline);
 }
 
 void handle_lock(Thread *thread) {
@@ -69,7 +76,7 @@ void handle_lock(Thread *thread) {
   if (attempt == command) return;
   Registers registers = thread->registers;
   set_argument(&registers, 1, attempt);
-  try_until(thread, registers, NEVER);
+  try_until(thread, registers, EAGAIN, NEVER);
 }
 
 static bool has_operation_that_never_waits(const Thread *thread) {
@@ -89,5 +96,26 @@ void handle_semop(Thread *thread) {
   Registers registers = thread->registers;
   registers.orig_rax = SYS_semtimedop;
   set_argument(&registers, 3, push_scratch(thread, &zero, sizeof zero));
-  try_until(thread, registers, has_operation_that_never_waits(thread) ? 0 : deadline);
+  try_until(thread, registers, EAGAIN, has_operation_that_never_waits(thread) ? 0 : deadline);
+}
+
+/* The message queues of System V. */
+void handle_message(Thread *thread) {
+  bool sends = thread->registers.orig_rax == SYS_msgsnd;
+  int flags = sends ? 3 : 4;
+  if (argument(thread, flags) & IPC_NOWAIT) return;
+  Registers registers = thread->registers;
+  set_argument(&registers, flags, argument(thread, flags) | IPC_NOWAIT);
+  try_until(thread, registers, sends ? EAGAIN : ENOMSG, NEVER);
+}
+
+/* The message queues of POSIX, whose descriptors can be polled. */
+void handle_queue(Thread *thread) {
+  const Target *queue = find_target(thread);
+  short events = thread->registers.orig_rax == SYS_mq_timedsend ? POLLOUT : POLLIN;
+  if (!queue || fcntl(queue->copy, F_GETFL) & O_NONBLOCK || is_ready(queue, events)) return;
+  long timeout = argument(thread, 4);
+  long deadline = timeout ? deadline_at(CLOCK_REALTIME, read_duration(thread, timeout, 1)) : NEVER;
+  watch(thread, dup(queue->copy), events);
+  if (wait_for(thread, WAITS_FOR_FILES, deadline) == TIMED_OUT) answer(thread, -ETIMEDOUT);
 }

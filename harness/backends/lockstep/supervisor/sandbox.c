@@ -3,17 +3,21 @@
  * paths on every host, and keep them away from the host's processes and network. Everything is in
  * memory, and disappears with the supervisor.
  */
-#include "jails.h"
+#include "network.h"
 #include <libgen.h>
 #include <limits.h>
-#include <sched.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/statvfs.h>
 
-volatile ClockPage *clock_page;
+#define EMPTY_FOLDER SANDBOX "/schism/empty"
+
+/* The true clock, and the copy that a thread reads while it runs. */
+ClockPage *const clock_page = &(ClockPage){0};
+volatile ClockPage *shared_clock;
 Node nodes[MAX_NODES];
+char vdso_code[VDSO_SIZE];
 
 void write_text(const char *path, const char *text) {
   int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
@@ -21,29 +25,69 @@ void write_text(const char *path, const char *text) {
   close(fd);
 }
 
-/* Every user is root inside, so that process trees behave the same for all. */
-void become_root(void) {
+static void write_text_in(const char *folder, const char *name, const char *text) {
+  char path[64];
+  snprintf(path, sizeof path, "%s/%s", folder, name);
+  write_text(path, text);
+}
+
+/*
+ * Every user is root inside, so that process trees behave the same for all. `own_proc` is the path
+ * of /proc/self.
+ */
+void become_root(const char *own_proc) {
   char users[32], groups[32];
   snprintf(users, sizeof users, "0 %d 1", geteuid());
   snprintf(groups, sizeof groups, "0 %d 1", getegid());
   if (unshare(CLONE_NEWUSER)) fail("cannot create a user namespace");
-  write_text("/proc/self/uid_map", users);
-  write_text("/proc/self/setgroups", "deny");
-  write_text("/proc/self/gid_map", groups);
+  write_text_in(own_proc, "uid_map", users);
+  write_text_in(own_proc, "setgroups", "deny");
+  write_text_in(own_proc, "gid_map", groups);
+}
+
+/* Makes a mount read-only. */
+void make_read_only(const char *path) {
+  struct statvfs system;
+  if (statvfs(path, &system)) fail("cannot inspect %s", path);
+  /* A user namespace may not drop these flags. */
+  unsigned long kept = system.f_flag & (MS_NOSUID | MS_NODEV | MS_NOEXEC);
+  if (mount(NULL, path, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | kept, NULL))
+    fail("cannot make %s read-only", path);
+}
+
+/* Returns the path of a file that was built together with the supervisor. */
+static const char *find_sibling(const char *name) {
+  static char path[PATH_MAX];
+  char own[PATH_MAX] = "";
+  if (readlink("/proc/self/exe", own, sizeof own - 1) < 0) fail("cannot find the supervisor");
+  snprintf(path, sizeof path, "%s/%s", dirname(own), name);
+  return path;
 }
 
 /*
- * Returns in a child that is process 1 of the new namespaces. The parent waits, and exits with the
- * child's status.
+ * A node can run the supervisor's file through /proc/self/exe, and could then change it, as in
+ * CVE-2019-5736. So the supervisor runs from a read-only mount.
  */
-void enter_namespaces(void) {
+static _Noreturn void start_from_read_only_mount(char **argv) {
+  const char *own = find_sibling("supervisor");
+  if (mount(own, own, NULL, MS_BIND, NULL)) fail("cannot mount %s", own);
+  make_read_only(own);
+  execv(own, argv);
+  fail("cannot run %s", own);
+}
+
+/*
+ * Starts the supervisor again, in a child that is process 1 of new namespaces. The parent waits,
+ * and exits with the child's status.
+ */
+void enter_namespaces(char **argv) {
   int kinds = CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS;
   /*
    * Root does without a user namespace if it can, because it would lose its access to the files of
    * other users.
    */
   if (geteuid() != 0 || unshare(kinds)) {
-    become_root();
+    become_root("/proc/self");
     if (unshare(kinds)) fail("cannot create namespaces");
   }
   /* Both processes die with schism, however it ends. */
@@ -64,6 +108,7 @@ void enter_namespaces(void) {
     fail("cannot detach the mounts from the host");
   if (mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL))
     fail("cannot mount /proc");
+  start_from_read_only_mount(argv);
 }
 
 void create_parents(const char *path) {
@@ -74,11 +119,8 @@ void create_parents(const char *path) {
   }
 }
 
-/* Shows a file or folder of the host to the process trees, at the absolute path `target`. */
-void bind_into_sandbox(const char *source, const char *target) {
-  char path[PATH_MAX];
+static void bind_path(const char *source, const char *path) {
   struct stat file;
-  snprintf(path, sizeof path, SANDBOX "%s", target);
   if (stat(source, &file)) fail("cannot find %s", source);
   create_parents(path);
   if (S_ISDIR(file.st_mode)) mkdir(path, 0755);
@@ -86,70 +128,89 @@ void bind_into_sandbox(const char *source, const char *target) {
   if (mount(source, path, NULL, MS_BIND | MS_REC, NULL)) fail("cannot mount %s", source);
 }
 
+static const char *join(const char *folder, const char *name) {
+  static char path[PATH_MAX];
+  snprintf(path, sizeof path, "%s/%s", folder, name);
+  return path;
+}
+
+/* Shows a file or folder of the host to the process trees, at the absolute path `target`. */
+void bind_into_sandbox(const char *source, const char *target) {
+  bind_path(source, join(SANDBOX, target));
+}
+
 /*
  * If schism runs as root, a process tree owns the host's devices and kernel settings, even from a
  * user namespace.
  */
-static void bind_read_only(const char *source, const char *target) {
-  char path[PATH_MAX];
-  struct statvfs system;
-  bind_into_sandbox(source, target);
-  snprintf(path, sizeof path, SANDBOX "%s", target);
-  if (statvfs(path, &system)) fail("cannot inspect %s", source);
-  /* A user namespace may not drop these flags. */
-  unsigned long kept = system.f_flag & (MS_NOSUID | MS_NODEV | MS_NOEXEC);
-  if (mount(NULL, path, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | kept, NULL))
-    fail("cannot make %s read-only", source);
+static void bind_read_only(const char *source, const char *path) {
+  bind_path(source, path);
+  make_read_only(path);
 }
 
 /*
- * The same parts are read-only in a container. The start scripts of some images try to change
+ * Docker protects and hides the same parts of /proc. The start scripts of some images try to change
  * kernel settings.
  */
-static void create_proc(void) {
-  const char *parts[] = {"/proc/sys", "/proc/sysrq-trigger", "/proc/irq", "/proc/bus", "/proc/fs"};
-  bind_into_sandbox("/proc", "/proc");
-  for (size_t i = 0; i < LENGTH(parts); i++)
-    if (access(parts[i], F_OK) == 0) bind_read_only(parts[i], parts[i]);
+void protect_proc(const char *proc) {
+  const char *protected[] = {"sys", "sysrq-trigger", "irq", "bus", "fs"};
+  const char *hidden[] = {"acpi",          "asound",      "scsi",       "kcore",      "keys",
+                          "latency_stats", "sched_debug", "timer_list", "timer_stats"};
+  struct stat file;
+  for (size_t i = 0; i < LENGTH(protected); i++) {
+    const char *path = join(proc, protected[i]);
+    if (!stat(path, &file)) bind_read_only(path, path);
+  }
+  for (size_t i = 0; i < LENGTH(hidden); i++) {
+    const char *path = join(proc, hidden[i]);
+    if (!stat(path, &file))
+      bind_read_only(S_ISDIR(file.st_mode) ? EMPTY_FOLDER : "/dev/null", path);
+  }
 }
 
-static void create_devices(void) {
-  const char *devices[] = {"/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom"};
-  for (size_t i = 0; i < LENGTH(devices); i++) bind_read_only(devices[i], devices[i]);
-  if (symlink("/proc/self/fd", SANDBOX "/dev/fd") || symlink("fd/0", SANDBOX "/dev/stdin") ||
-      symlink("fd/1", SANDBOX "/dev/stdout") || symlink("fd/2", SANDBOX "/dev/stderr") ||
-      mkdir(SANDBOX "/dev/shm", 01777))
+/* Fills a folder that a process tree sees as /dev. */
+void create_devices(const char *folder) {
+  const char *devices[] = {"/dev/null",   "/dev/zero",    "/dev/full",
+                           "/dev/random", "/dev/urandom", "/dev/tty"};
+  const char *links[][2] = {{"fd", "/proc/self/fd"},
+                            {"stdin", "fd/0"},
+                            {"stdout", "fd/1"},
+                            {"stderr", "fd/2"},
+                            {"ptmx", "pts/ptmx"}};
+  for (size_t i = 0; i < LENGTH(devices); i++)
+    bind_read_only(devices[i], join(folder, devices[i] + strlen("/dev/")));
+  for (size_t i = 0; i < LENGTH(links); i++)
+    if (symlink(links[i][1], join(folder, links[i][0]))) fail("cannot fill /dev");
+  bind_read_only(find_sibling("preload.so"), join(folder, ".preload.so"));
+  bind_path(SANDBOX CLOCK_FILE, join(folder, CLOCK_FILE + strlen("/dev/")));
+  if (mkdir(join(folder, "shm"), 01777) || mkdir(join(folder, "pts"), 0755) ||
+      mount("devpts", join(folder, "pts"), "devpts", MS_NOSUID | MS_NOEXEC,
+            "ptmxmode=0666,max=256"))
     fail("cannot fill /dev");
 }
 
-/* Returns the path of a file that was built together with the supervisor. */
-static const char *find_sibling(const char *name) {
-  static char path[PATH_MAX];
-  char own[PATH_MAX] = "";
-  if (readlink("/proc/self/exe", own, sizeof own - 1) < 0) fail("cannot find the supervisor");
-  snprintf(path, sizeof path, "%s/%s", dirname(own), name);
-  return path;
-}
-
 static void create_clock(void) {
+  create_parents(SANDBOX CLOCK_FILE);
   int shared = open(SANDBOX CLOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
-  if (shared < 0 || ftruncate(shared, SHARED_SIZE)) fail("cannot create the clock");
-  char *memory = mmap(NULL, SHARED_SIZE, PROT_READ | PROT_WRITE, MAP_SHARED, shared, 0);
+  if (shared < 0 || ftruncate(shared, PAGE)) fail("cannot create the clock");
+  shared_clock = mmap(NULL, PAGE, PROT_READ | PROT_WRITE, MAP_SHARED, shared, 0);
   int vdso = open(find_sibling("vdso.so"), O_RDONLY | O_CLOEXEC);
-  if (memory == MAP_FAILED || read(vdso, memory, VDSO_SIZE) <= 0) fail("cannot load vdso.so");
+  if (shared_clock == MAP_FAILED || read(vdso, vdso_code, VDSO_SIZE) <= 0)
+    fail("cannot load vdso.so");
   close(vdso);
   close(shared);
-  clock_page = (ClockPage *)(memory + VDSO_SIZE);
 }
 
 void create_sandbox(void) {
   /* A fixed size, because programs ask for the free space. */
-  if (mount("sandbox", SANDBOX, "tmpfs", 0, "size=16g,nr_inodes=1m,mode=755"))
+  if (mount("sandbox", SANDBOX, "tmpfs", MS_NOSUID, "size=16g,nr_inodes=1m,mode=755"))
     fail("cannot mount a tmpfs");
   umask(0);
-  create_devices();
-  create_proc();
-  bind_read_only(find_sibling("preload.so"), "/dev/.preload.so");
+  create_parents(EMPTY_FOLDER "/");
+  create_clock();
+  create_devices(SANDBOX "/dev");
+  bind_into_sandbox("/proc", "/proc");
+  protect_proc(SANDBOX "/proc");
   mkdir(SANDBOX "/tmp", 01777);
 
   char processors[16];
@@ -157,8 +218,9 @@ void create_sandbox(void) {
   create_parents(SANDBOX "/sys/devices/system/cpu/");
   write_text(SANDBOX "/sys/devices/system/cpu/online", processors);
   write_text(SANDBOX "/sys/devices/system/cpu/possible", processors);
+  write_text(SANDBOX "/sys/devices/system/cpu/present", processors);
+  bind_read_only(SANDBOX "/sys", SANDBOX "/sys");
 
-  create_clock();
   start_loopback();
   if (sethostname("localhost", strlen("localhost"))) fail("cannot set the host name");
   umask(022);

@@ -1,5 +1,6 @@
 /* Holds and wakes threads, draws the next one to run, and advances the clock when none can run. */
-#include "jails.h"
+#include "files.h"
+#include "network.h"
 
 uint64_t schedule_random;
 
@@ -41,6 +42,13 @@ WaitResult wait_for(Thread *thread, ThreadState what, long deadline) {
   return HELD;
 }
 
+/* Holds a thread at its call. No signal ends this wait, as in a call that waits for a disk. */
+void hold_until(Thread *thread, long deadline) {
+  thread->state = WAITS_FOR_TIME;
+  thread->deadline = deadline;
+  thread->is_in_call = true;
+}
+
 static bool is_frozen(const Thread *thread) {
   return thread->process->is_stopped || thread->process->tree->is_paused;
 }
@@ -74,6 +82,8 @@ static long wake_due_threads(void) {
   feed_trees();
   long next = fire_timers();
   next = earlier(next, move_packets());
+  next = earlier(next, move_datagrams());
+  next = earlier(next, complete_requests());
   wake_threads_with_ready_files();
   FOR_EACH(Thread, thread, threads) {
     if (thread->deadline <= now()) wake(thread);
@@ -111,6 +121,8 @@ long run_until(long limit) {
     forget_dead_threads();
     if (report_ended_trees()) must_pause = true;
     long next = wake_due_threads();
+    /* A timer may have killed one. */
+    if (report_ended_trees()) must_pause = true;
     if (must_pause || now() >= limit) return can_any_thread_run() ? now() : next;
     Thread *thread = draw_thread();
     if (thread) take_turn(thread);

@@ -3,15 +3,19 @@
  * it continues. The supervisor only has to wake the threads that it holds, and to keep stopped
  * processes out of the schedule.
  */
-#include "supervisor.h"
+#include "jails.h"
 
 #define BIT(signal) (1UL << ((signal) - 1))
 #define IGNORED_BY_DEFAULT (BIT(SIGCHLD) | BIT(SIGURG) | BIT(SIGWINCH) | BIT(SIGCONT))
+#define STOPPING (BIT(SIGSTOP) | BIT(SIGTSTP) | BIT(SIGTTIN) | BIT(SIGTTOU))
+#define FAULTS (BIT(SIGSEGV) | BIT(SIGBUS) | BIT(SIGILL) | BIT(SIGFPE) | BIT(SIGTRAP) | BIT(SIGSYS))
 
 /* Call this after a signal was sent to a process or to one of its threads. */
 void notice_signal(Process *process, int signal) {
   if (signal == SIGKILL) {
     process->is_killed = true;
+    /* The kernel drops this signal if a jail sends it to its own process 1. */
+    if (!process->has_ended) kill(process->pid, SIGKILL);
     return await_end(process);
   }
   if (signal == SIGSTOP || signal == SIGCONT) process->is_stopped = signal == SIGSTOP;
@@ -20,6 +24,8 @@ void notice_signal(Process *process, int signal) {
       wake(thread);
     if (thread->process != process) continue;
     thread->may_have_signal = true;
+    /* In Linux, a thread that waits for the child gets it before any handler can run. */
+    if (signal == SIGCHLD && thread->state == WAITS_FOR_CHILD) thread->is_urgent = true;
     if (thread->state != WAITS_FOR_VFORK) wake(thread);
     /* Linux prefers the main thread, and Python depends on that. */
     if (thread->tid == process->pid) thread->is_urgent = true;
@@ -27,15 +33,39 @@ void notice_signal(Process *process, int signal) {
 }
 
 void send_signal(Process *process, int signal) {
+  process->own_signals |= BIT(signal);
   kill(process->pid, signal);
   notice_signal(process, signal);
 }
 
 /*
- * No replay would repeat a signal from the host. Its sender has no ID in the namespace of the run.
+ * The kernel spares process 1 even if it has crashed, because it is traced. With `has_init`, it
+ * would not be process 1 in a container. In both cases this kills it, and returns true.
+ */
+bool end_process_1(Thread *thread, int signal) {
+  Process *process = thread->process;
+  siginfo_t info;
+  if (!is_process_1(process) || signal >= NSIG || BIT(signal) & (IGNORED_BY_DEFAULT | STOPPING) ||
+      ptrace(PTRACE_GETSIGINFO, thread->tid, 0, &info))
+    return false;
+  if (is_shielded(process) && !(BIT(signal) & FAULTS && info.si_code > 0)) return false;
+  char status[4096];
+  read_text(status, sizeof status, "/proc/%d/status", thread->tid);
+  if ((find_field(status, "SigCgt:", 16) | find_field(status, "SigIgn:", 16)) & BIT(signal))
+    return false;
+  process->fatal_signal = signal;
+  send_signal(process, SIGKILL);
+  return true;
+}
+
+/*
+ * No replay would repeat a signal from the host. Its sender has no ID in the namespace of the
+ * process. For a jail, the supervisor has none either.
  */
 static void refuse_outside_signal(const Thread *thread, const siginfo_t *info) {
   if ((info->si_code != SI_USER && info->si_code != SI_TKILL) || info->si_pid != 0) return;
+  if (thread->process->tree->node->jail && thread->process->own_signals & BIT(info->si_signo))
+    return;
   char reason[64];
   snprintf(reason, sizeof reason, "got signal %d from outside the run", info->si_signo);
   give_up_after_turn(thread->process->tree, reason);
@@ -80,7 +110,8 @@ static long find_temporary_mask(const Thread *thread) {
   switch (thread->registers.orig_rax) {
   case SYS_rt_sigsuspend: return argument(thread, 0);
   case SYS_ppoll: return argument(thread, 3);
-  case SYS_epoll_pwait: return argument(thread, 4);
+  case SYS_epoll_pwait:
+  case SYS_epoll_pwait2: return argument(thread, 4);
   case SYS_pselect6: peek(thread, argument(thread, 5), &address, sizeof address); return address;
   default: return 0;
   }
@@ -99,8 +130,9 @@ bool has_signal(Thread *thread) {
   if (mask) peek(thread, mask, &blocked, sizeof blocked);
   if (thread->registers.orig_rax == SYS_rt_sigtimedwait)
     peek(thread, argument(thread, 0), &awaited, sizeof awaited);
+  uint64_t harmless = is_shielded(thread->process) ? ~0UL : IGNORED_BY_DEFAULT;
   uint64_t ignored = find_field(status, "SigIgn:", 16) | BIT(SIGSTOP) |
-                     (IGNORED_BY_DEFAULT & ~find_field(status, "SigCgt:", 16));
+                     (harmless & ~find_field(status, "SigCgt:", 16));
   return pending & (awaited | ~(blocked | ignored));
 }
 
@@ -110,19 +142,31 @@ bool may_have_signalfd_input(const Thread *thread) {
 
 void handle_signalfd(Thread *thread) { thread->process->has_signalfd = true; }
 
+/* Returns the outer ID of the process that a pidfd refers to. */
+static pid_t read_pidfd(const Thread *thread) {
+  char text[512];
+  read_text(text, sizeof text, "/proc/%d/fdinfo/%d", thread->tid, (int)argument(thread, 0));
+  return find_field(text, "Pid:", 10);
+}
+
 static bool is_target(const Thread *sender, const Process *process) {
+  long call = sender->registers.orig_rax;
   pid_t target = argument(sender, 0);
-  if (sender->registers.orig_rax == SYS_tkill) {
-    const Thread *thread = find_thread(target);
+  const Node *node = process->tree->node;
+  if (!shares_ids(sender->process, process)) return false;
+  if (call == SYS_pidfd_send_signal) return read_pidfd(sender) == process->pid;
+  if (target > 0) {
+    const Thread *thread = find_inner_thread(sender, target);
     return thread && thread->process == process;
   }
-  if (target > 0) return process->pid == target;
-  if (target == -1) return process != sender->process && process->tree == sender->process->tree;
-  return getpgid(process->pid) == (target ? -target : getpgid(sender->tid));
+  if (target == 0) return getpgid(process->pid) == getpgid(sender->tid);
+  if (target < -1) return read_inner_id(node, process->pid, "NSpgid:") == -target;
+  return process != sender->process && node == sender->process->tree->node &&
+         !is_process_1(process);
 }
 
 /*
- * In the kernel, `kill(-1)` would reach all nodes. Here it reaches only the sender's process tree,
+ * In the kernel, a program's `kill(-1)` would reach all nodes. Here it reaches only the sender's,
  * as in a container.
  */
 static void signal_all_others(Thread *sender, int signal) {
@@ -138,10 +182,11 @@ static void signal_all_others(Thread *sender, int signal) {
 void handle_kill(Thread *thread) {
   long call = thread->registers.orig_rax;
   int signal = argument(thread, call == SYS_tgkill || call == SYS_rt_tgsigqueueinfo ? 2 : 1);
-  if (signal == 0) return;
+  if (signal <= 0 || signal >= NSIG) return;
   /* The targets are found first, because a killed process has no group. */
   FOR_EACH(Process, process, processes) {
-    process->is_signalled = !process->has_ended && is_target(thread, process);
+    bool is_immune = is_shielded(process) && (signal == SIGKILL || signal == SIGSTOP);
+    process->is_signalled = !process->has_ended && !is_immune && is_target(thread, process);
     process->is_killed |= process->is_signalled && signal == SIGKILL;
   }
   if (call == SYS_kill && (pid_t)argument(thread, 0) == -1)

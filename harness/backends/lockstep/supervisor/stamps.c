@@ -3,14 +3,7 @@
  * because they advance only at the ticks of the host. A call that then fails for lack of space or
  * permission leaves a stamp, too.
  */
-#include "faults.h"
-
-typedef enum {
-  ADDS = 1,    /* a missing name */
-  CREATES = 2, /* a file for that name */
-  REMOVES = 4, /* or replaces an existing name */
-  CHANGES = 8, /* an existing file */
-} Effect;
+#include "files.h"
 
 /*
  * The inode of a new file is known only after the call. One is enough, because only one thread
@@ -18,7 +11,7 @@ typedef enum {
  */
 static struct {
   int folder;
-  char name[NAME_MAX + 2];
+  char name[NAME_MAX + 1];
   long time;
 } creation = {.folder = -1};
 
@@ -33,65 +26,32 @@ void finish_creation(void) {
   close(folder);
 }
 
-static void stamp_descriptor(const Thread *thread) {
-  struct stat file;
-  int copy = borrow(thread->process, argument(thread, 0));
-  if (copy < 0) return;
-  if (!fstat(copy, &file)) note_file_write(&file);
-  close(copy);
-}
-
 /* Returns whether the name exists. */
-static bool stamp_name(const Thread *thread, int index, bool is_at, Effect effect) {
+static bool stamp_name(const Thread *thread, NameArgument name) {
   finish_creation();
-  char last[NAME_MAX + 2];
-  int folder = open_parent(thread, index, is_at, last);
+  char last[NAME_MAX + 1];
+  int folder = open_parent(thread, name, last);
   if (folder < 0) return false;
   struct stat file;
-  bool exists = !fstatat(folder, last + 1, &file, AT_SYMLINK_NOFOLLOW);
-  if (exists && effect & CHANGES) note_file_write(&file);
-  if (effect & (exists ? REMOVES : ADDS) && !fstat(folder, &file)) note_file_write(&file);
-  if (exists || !(effect & CREATES)) close(folder);
+  bool exists = !fstatat(folder, last, &file, AT_SYMLINK_NOFOLLOW);
+  if (exists && name.effect & TRUNCATES) note_file_write(&file);
+  if (name.effect & (exists ? REMOVES : ADDS) && !fstat(folder, &file)) note_file_write(&file);
+  if (exists || !(name.effect & CREATES)) close(folder);
   else {
     creation.folder = folder;
-    creation.time = clock_base(clock_page, CLOCK_REALTIME) + now();
-    strcpy(creation.name, last + 1);
+    creation.time = read_clock(CLOCK_REALTIME);
+    strcpy(creation.name, last);
   }
   return exists;
 }
 
-static Effect effect_of_open(int flags) {
-  return (flags & O_CREAT ? ADDS | CREATES : 0) | (flags & O_TRUNC ? CHANGES : 0);
-}
-
 /* Call this before the handler of any call. */
 void stamp_files(const Thread *thread) {
-  switch (thread->registers.orig_rax) {
-  case SYS_open: stamp_name(thread, 0, false, effect_of_open(argument(thread, 1))); break;
-  case SYS_openat: stamp_name(thread, 1, true, effect_of_open(argument(thread, 2))); break;
-  case SYS_creat: stamp_name(thread, 0, false, effect_of_open(O_CREAT | O_TRUNC)); break;
-  case SYS_mkdir: stamp_name(thread, 0, false, ADDS | CREATES); break;
-  case SYS_mkdirat: stamp_name(thread, 1, true, ADDS | CREATES); break;
-  case SYS_symlink: stamp_name(thread, 1, false, ADDS | CREATES); break;
-  case SYS_symlinkat: stamp_name(thread, 2, true, ADDS | CREATES); break;
-  case SYS_link: stamp_name(thread, 1, false, ADDS); break;
-  case SYS_linkat: stamp_name(thread, 3, true, ADDS); break;
-  case SYS_unlink:
-  case SYS_rmdir: stamp_name(thread, 0, false, REMOVES); break;
-  case SYS_unlinkat: stamp_name(thread, 1, true, REMOVES); break;
-  case SYS_rename:
-    if (stamp_name(thread, 0, false, REMOVES)) stamp_name(thread, 1, false, ADDS | REMOVES);
-    break;
-  case SYS_renameat:
-  case SYS_renameat2:
-    if (stamp_name(thread, 1, true, REMOVES)) stamp_name(thread, 3, true, ADDS | REMOVES);
-    break;
-  case SYS_truncate: stamp_name(thread, 0, false, CHANGES); break;
-  case SYS_ftruncate:
-  case SYS_fallocate: stamp_descriptor(thread); break;
-  case SYS_utimensat:
-    if (argument(thread, 1)) stamp_name(thread, 1, true, CHANGES);
-    else stamp_descriptor(thread);
-    break;
-  }
+  long call = thread->registers.orig_rax;
+  if ((call == SYS_ftruncate || call == SYS_fallocate) && find_target(thread))
+    note_file_write(&find_target(thread)->file);
+  NameArgument names[2];
+  size_t count = list_names(thread, names);
+  if (count > 0 && names[0].effect != OPENS && stamp_name(thread, names[0]) && count > 1)
+    stamp_name(thread, names[1]);
 }

@@ -21,6 +21,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -39,6 +40,8 @@
 #undef SYS_close_range
 #undef SYS_pidfd_getfd
 #undef SYS_epoll_pwait2
+#undef SYS_openat2
+#define SYS_openat2 437
 #define SYS_close_range 436
 #define SYS_pidfd_getfd 438
 #define SYS_epoll_pwait2 441
@@ -49,129 +52,22 @@
 #define MILLISECOND 1000000L
 #define NEVER (1L << 62)
 #define MAX_NODES 256
+/* The supervisor knows the system calls with lower numbers. */
+#define MAX_CALLS 450
+#define PAGE 4096L
 
 /*
  * The folder that process trees see as `/`. It is a tmpfs that covers /sys, in this run's mount
  * namespace only.
  */
 #define SANDBOX "/sys"
-/* The file behind the shared memory, as process trees see it. */
+/* The file behind the clock page, as process trees see it. */
 #define CLOCK_FILE "/dev/.clock"
 
 #define LENGTH(array) (sizeof(array) / sizeof *(array))
 #define FOR_EACH(Type, item, list) for (Type *item = (list); item; item = item->next)
 
-typedef struct user_regs_struct Registers;
-
-typedef struct {
-  char *data;
-  size_t size;
-} Bytes;
-
-/* The error of a wall clock. */
-typedef struct {
-  long offset;                       /* how far it is ahead */
-  long drift_rate, drift_start;      /* as in `ClockPage` */
-  long strobe_offset, strobe_period; /* it is that much further ahead in every other period */
-} Skew;
-
-/* A node of the cluster. */
-typedef struct {
-  Skew skew;
-  struct Jail *jail; /* NULL for programs, which share the sandbox (jails.h) */
-} Node;
-
-/*
- * A process tree: a command that schism has started, with all its descendants. It ends when its
- * first process ends, as a container does.
- */
-typedef struct Tree {
-  struct Tree *next;
-  int id;
-  Node *node;
-  pid_t first_pid;
-  int status; /* of the first process as from `waitpid`, or -1 while it runs */
-  bool is_paused;
-  uint64_t random; /* the state of the generator behind `getrandom` and /dev/urandom */
-  int input;       /* the write end of its standard input, or -1 */
-  Bytes backlog;   /* input that does not fit into the pipe yet */
-  size_t reported_backlog;
-  int outputs[2]; /* the read ends of its standard output and error, to keep the pipes open */
-  ino_t output_inodes[2];
-} Tree;
-
-/* The kernel's form of `struct sigaction`. */
-typedef struct {
-  uint64_t handler, flags, restorer, mask;
-} SignalAction;
-
-typedef struct Process {
-  struct Process *next;
-  pid_t pid;
-  int pidfd;
-  Tree *tree;
-  bool has_ended;
-  bool is_stopped; /* by SIGSTOP */
-  bool has_signalfd;
-  SignalAction segv_action;
-  bool is_killed;    /* by SIGKILL from the supervisor or a process tree, and not from outside */
-  bool is_signalled; /* by the `kill` that is running */
-  uid_t user;        /* as the process believes (users.c) */
-  gid_t group;
-} Process;
-
-typedef enum {
-  RUNNABLE,
-  WAITS_FOR_FILES,
-  WAITS_FOR_FUTEX,
-  WAITS_FOR_CHILD,
-  WAITS_FOR_VFORK,
-  WAITS_FOR_TIME, /* or for a signal, which ends every wait but that for a vfork */
-  EXITED,         /* a main thread that has called `exit` before the other threads */
-  DEAD,
-} ThreadState;
-
-/* What the faults know about the call at which a thread stands. */
-typedef struct {
-  bool is_step, has_begun, is_held;
-  long last_change; /* the number of the last change to the node's disk before the call */
-  long done_at;     /* when a slow disk completes the call */
-} CallFaults;
-
-typedef struct Thread {
-  struct Thread *next;
-  pid_t tid;
-  Process *process;
-  ThreadState state;
-  long deadline; /* when a held thread wakes at the latest */
-
-  /* The system call at which the thread stands. */
-  Registers registers;
-  bool is_in_call; /* whether the handler must run (again) before the thread continues */
-  long entered;    /* when the call began; relative timeouts count from here */
-  uint64_t jitter; /* a random number for this call */
-  size_t written;  /* the progress of a long write, or of a read with MSG_WAITALL */
-  CallFaults faults;
-
-  struct pollfd *watched; /* copies of the descriptors that it waits for */
-  size_t watched_count;
-  struct {
-    long address, ticket;
-    uint32_t value, mask;
-    bool is_shared, was_woken;
-  } futex;
-  pid_t vfork_child;
-
-  int signal;           /* to deliver when it continues */
-  bool may_have_signal; /* false only if no signal is pending */
-  bool is_urgent;       /* it gets the next turn */
-  bool yields;          /* its turn ends after this call */
-  int vain_polls;       /* since it last waited or wrote */
-  int file_calls;       /* since its last step */
-  struct {
-    long end, used; /* a virtual time, and the thread's processor time when the window began */
-  } window;         /* in which the watchdog measures its speed */
-} Thread;
+#include "state.h"
 
 #include "protocol.h"
 
@@ -183,17 +79,25 @@ void append(Bytes *bytes, const void *data, size_t size);
 uint64_t next_random(uint64_t *state);
 size_t read_text(char *text, size_t capacity, const char *path_format, ...)
     __attribute__((format(printf, 3, 4)));
+const char *find_line(const char *text, const char *name);
 uint64_t find_field(const char *text, const char *name, int base);
 int poll_now(struct pollfd *descriptors, size_t count);
+uint64_t hash(uint64_t state, const void *data, size_t size);
 static inline long earlier(long a, long b) { return a < b ? a : b; }
+static inline long later(long a, long b) { return a > b ? a : b; }
 
 /* sandbox.c */
-extern volatile ClockPage *clock_page;
+extern ClockPage *const clock_page;
+extern volatile ClockPage *shared_clock;
 extern Node nodes[MAX_NODES];
+extern char vdso_code[VDSO_SIZE];
 void write_text(const char *path, const char *text);
-void become_root(void);
+void become_root(const char *own_proc);
 void create_parents(const char *path);
-void enter_namespaces(void);
+void enter_namespaces(char **argv);
+void make_read_only(const char *path);
+void protect_proc(const char *proc);
+void create_devices(const char *folder);
 void create_sandbox(void);
 void bind_into_sandbox(const char *source, const char *target);
 static inline long now(void) { return clock_page->now; }
@@ -214,7 +118,7 @@ void release_trees(void);
 /* threads.c */
 extern Thread *threads;
 extern Process *processes;
-Thread *add_thread(pid_t tid, Process *parent, Tree *tree);
+Thread *add_thread(pid_t tid, const Thread *creator, Tree *tree);
 Thread *find_thread(pid_t tid);
 int await_stop(Thread *thread);
 void await_end(Process *process);
@@ -234,6 +138,7 @@ int borrow(const Process *process, int fd);
 void answer(Thread *thread, long result);
 long run_call(Thread *thread, Registers registers);
 bool rewind_call(Thread *thread);
+void repeat_call(Thread *thread);
 
 /* target.c */
 typedef struct {
@@ -244,6 +149,7 @@ const Target *find_target(const Thread *thread);
 void forget_target(void);
 
 /* buffers.c */
+long find_position(const Thread *thread);
 size_t measure_buffers(const Thread *thread);
 size_t read_buffers(const Thread *thread, size_t offset, void *data, size_t size);
 size_t fill_buffers(const Thread *thread, size_t offset, const void *data, size_t size);
@@ -255,6 +161,7 @@ void prepare_program(Thread *thread);
 typedef enum { HELD, TIMED_OUT, INTERRUPTED } WaitResult;
 extern uint64_t schedule_random;
 WaitResult wait_for(Thread *thread, ThreadState what, long deadline);
+void hold_until(Thread *thread, long deadline);
 void watch(Thread *thread, int copy, short events);
 void wake(Thread *thread);
 void pause_after_turn(void);
@@ -262,7 +169,7 @@ long run_until(long limit);
 
 /* turn.c */
 extern uint64_t digest;
-extern long steps;
+extern long steps, stops;
 extern FILE *trace;
 void add_to_digest(const void *data, size_t size);
 void take_turn(Thread *thread);
@@ -271,6 +178,26 @@ void take_turn(Thread *thread);
 extern long spin_limit;
 void start_watchdog(void);
 void check_progress(Thread *thread);
+
+/* spin.c */
+void avoid_dead_ends(Thread *thread);
+bool is_at_loop(const Thread *thread);
+bool count_pass(Thread *thread);
+void look_for_dead_end(Thread *thread, bool is_overdue);
+
+/* differences.c */
+#define DIFFERS(name) DIFFERENCE_##name
+#define REFUSED_CALL(name, argument_count, difference)
+#define DIFFERENCE(name, kind, error, text) DIFFERS(name),
+typedef enum {
+#include "differences.def"
+  DIFFERENCE_COUNT
+} Difference;
+#undef REFUSED_CALL
+#undef DIFFERENCE
+void note_difference(Tree *tree, Difference difference, const char *cause);
+void note_call(const Thread *thread, Difference difference, int argument_count);
+void refuse_call(Thread *thread, Difference difference, int argument_count);
 
 /*
  * calls.c. A handler runs when a thread enters the call, and again each time that the thread wakes.
@@ -282,9 +209,17 @@ typedef struct {
   const char *name;
   Handler *handle;
   bool (*is_file_call)(const Thread *thread);
+  Difference difference; /* of a refused call */
+  int argument_count;
 } Call;
 const Call *find_call(long number);
+
+/* filter.c */
 void install_filter(void);
+bool was_refused(const Thread *thread);
+
+/* differences.c */
+Handler handle_refused, handle_clone;
 
 /* threads.c */
 Handler handle_exit;
@@ -292,6 +227,12 @@ Handler handle_exit;
 /* transfer.c */
 Handler handle_read, handle_write;
 bool is_on_file(const Thread *thread);
+bool may_block(const Thread *thread, const Target *target);
+bool is_ready(const Target *target, short events);
+WaitResult wait_for_target(Thread *thread, const Target *target, short events);
+long find_socket_deadline(const Thread *thread, int socket, int option);
+long run_without_blocking(Thread *thread, const Target *target);
+void forward_output(const struct stat *pipe);
 
 /* faults.c; faults.h has the rest */
 void handle_with_faults(Thread *thread, Handler *handle);
@@ -304,7 +245,9 @@ Handler handle_futex;
 void wake_changed_futexes(const Process *process);
 
 /* time.c */
-Handler handle_clock_gettime, handle_gettimeofday, handle_time, handle_nanosleep, handle_yield;
+Handler handle_clock_gettime, handle_gettimeofday, handle_time, handle_nanosleep, handle_yield,
+    handle_adjtimex;
+long read_clock(clockid_t clock);
 long read_duration(const Thread *thread, long address, long fraction_unit);
 void write_duration(const Thread *thread, long address, long ns, long fraction_unit);
 long deadline_after(const Thread *thread, long duration);
@@ -331,6 +274,7 @@ void remove_timers(const Process *process, bool keeps_those_that_survive_exec);
 Handler handle_kill, handle_signalfd, handle_signal_wait;
 void send_signal(Process *process, int signal);
 void notice_signal(Process *process, int signal);
+bool end_process_1(Thread *thread, int signal);
 void check_signal_stop(const Thread *thread, int signal);
 void check_pending_signals(const Thread *thread);
 bool peek_signal(pid_t tid, bool is_shared, int nth, siginfo_t *info);
@@ -341,28 +285,16 @@ bool may_have_signalfd_input(const Thread *thread);
 #define NO_JOB_CONTROL                                                                             \
   "uses job control (SIGTSTP or WUNTRACED), which the supervisor does not emulate"
 bool waits_for_stop(const Thread *thread);
-Handler handle_child_wait, handle_lock, handle_semop;
-
-/* files.c */
-Handler handle_stat, handle_fallocate, handle_sync;
-ino_t find_shown_inode(dev_t device, ino_t inode);
-void note_file_write(const struct stat *file);
-void note_new_file(const struct stat *file, long wall_time);
-
-/* listing.c */
-Handler handle_getdents;
-
-/* stamps.c */
-void stamp_files(const Thread *thread);
-void finish_creation(void);
+void retry_later(Thread *thread, long deadline);
+Handler handle_child_wait, handle_lock, handle_semop, handle_message, handle_queue;
 
 /* host.c */
 #define PROCESSORS 2
 #define MEMORY_KB (8L << 20)
 #define FREE_KB (6L << 20)
-Handler handle_getrandom, handle_host_query;
+#define RESIDENT_KB (32L << 10) /* of each process */
+#define TICK (10 * MILLISECOND) /* the unit of times in /proc */
+#define ALL_PROCESSORS ((1UL << PROCESSORS) - 1)
+Handler handle_getrandom, handle_host_query, handle_affinity;
 void draw_random_bytes(Tree *tree, char *bytes, size_t size);
 long write_random_bytes(Thread *thread, long address, size_t size);
-
-/* procfs.c */
-bool read_proc_file(Thread *thread, int copy);

@@ -37,6 +37,12 @@ uint64_t next_random(uint64_t *state) {
   return value ^ value >> 31;
 }
 
+/* FNV-1a. Continues from `state`. */
+uint64_t hash(uint64_t state, const void *data, size_t size) {
+  for (size_t i = 0; i < size; i++) state = (state ^ ((const uint8_t *)data)[i]) * 0x100000001b3;
+  return state;
+}
+
 /* Reads the beginning of a file as a string, and returns its length. A missing file is empty. */
 size_t read_text(char *text, size_t capacity, const char *path_format, ...) {
   char path[256];
@@ -54,10 +60,18 @@ size_t read_text(char *text, size_t capacity, const char *path_format, ...) {
   return length;
 }
 
-/* Returns the number that follows `name` in a text such as /proc/PID/status, or 0. */
+/* Returns the first line of a text that starts with `name`, or NULL. */
+const char *find_line(const char *text, const char *name) {
+  const char *line = text;
+  while (line && strncmp(line, name, strlen(name)))
+    line = strchr(line, '\n') ? strchr(line, '\n') + 1 : NULL;
+  return line;
+}
+
+/* Returns the number in the line with this name, in a text such as /proc/PID/status, or 0. */
 uint64_t find_field(const char *text, const char *name, int base) {
-  const char *field = strstr(text, name);
-  return field ? strtoull(field + strlen(name), NULL, base) : 0;
+  const char *line = find_line(text, name);
+  return line ? strtoull(line + strlen(name), NULL, base) : 0;
 }
 
 /*

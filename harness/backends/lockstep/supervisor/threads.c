@@ -2,12 +2,14 @@
  * The lists of threads and processes, and what happens when they end. All threads but the running
  * one are stopped by ptrace.
  */
+#include "files.h"
 #include "jails.h"
 #include <sys/prctl.h>
 
-/* For each process tree. They protect the host from a fork bomb. */
+/* For each node. They protect the host from a fork bomb. */
 #define MAX_PROCESSES 500
 #define MAX_THREADS 10000
+#define MAX_ZOMBIES 5000
 
 Thread *threads;
 Process *processes;
@@ -29,39 +31,57 @@ static Process *add_process(pid_t pid, const Process *parent, Tree *tree) {
   *process = (Process){.next = processes, .pid = pid, .tree = tree};
   process->has_signalfd = parent && parent->has_signalfd;
   if (parent) process->segv_action = parent->segv_action;
-  const Jail *jail = tree->node->jail;
-  if (jail) {
-    process->user = parent ? parent->user : jail->user;
-    process->group = parent ? parent->group : jail->group;
-  }
+  if (parent) process->program = parent->program;
   process->pidfd = syscall(SYS_pidfd_open, pid, 0);
   if (process->pidfd < 0) fail("cannot open a pidfd, which needs Linux 5.6");
   return processes = process;
 }
 
 /*
- * Adds a thread that `parent` has created, or with `parent` NULL the first thread of a process
- * tree. It may be a new process.
+ * Adds a thread that `creator` has created, or with NULL the first thread of a process tree. It may
+ * be a new process.
  */
-Thread *add_thread(pid_t tid, Process *parent, Tree *tree) {
+Thread *add_thread(pid_t tid, const Thread *creator, Tree *tree) {
+  Process *parent = creator ? creator->process : NULL;
   bool is_sibling = parent && syscall(SYS_tgkill, parent->pid, tid, 0) == 0;
   Thread *thread = resize(NULL, sizeof *thread);
   *thread = (Thread){.next = threads, .tid = tid, .deadline = NEVER};
+  thread->inner_tid = tree->node->jail ? read_inner_id(tree->node, tid, "NSpid:") : tid;
+  thread->identity = creator ? creator->identity : create_identity(tree->node);
+  thread->processors = creator ? creator->processors : ALL_PROCESSORS;
   thread->may_have_signal = true;
   thread->process = is_sibling ? parent : add_process(tid, parent, tree);
+  if (!is_sibling) thread->process->inner_pid = thread->inner_tid;
   return threads = thread;
 }
 
-/* Gives up the thread's process tree if it has too many threads or processes. */
+/* The IDs of each node's ended processes that may still wait for their parent. */
+static Bytes zombies[MAX_NODES];
+
+/* Each zombie holds a process ID of the host. */
+static bool has_too_many_zombies(const Node *node) {
+  Bytes *list = &zombies[node - nodes];
+  pid_t *pids = (pid_t *)list->data;
+  size_t count = list->size / sizeof *pids, kept = 0;
+  if (count <= MAX_ZOMBIES) return false;
+  for (size_t i = 0; i < count; i++)
+    if (kill(pids[i], 0) == 0) pids[kept++] = pids[i];
+  list->size = kept * sizeof *pids;
+  return kept > MAX_ZOMBIES;
+}
+
+/* Gives up the thread's process tree if its node has too many threads or processes. */
 void enforce_thread_limits(Thread *thread) {
   int thread_count = 0, process_count = 0;
   FOR_EACH(Thread, other, threads) {
-    if (other->process->tree != thread->process->tree || other->state == DEAD) continue;
+    if (other->process->tree->node != thread->process->tree->node || other->state == DEAD) continue;
     thread_count++;
     process_count += other->tid == other->process->pid;
   }
   if (process_count > MAX_PROCESSES) give_up(thread, "has more than %d processes", MAX_PROCESSES);
   else if (thread_count > MAX_THREADS) give_up(thread, "has more than %d threads", MAX_THREADS);
+  else if (has_too_many_zombies(thread->process->tree->node))
+    give_up(thread, "has more than %d zombies", MAX_ZOMBIES);
 }
 
 bool has_other_threads(const Thread *thread) {
@@ -78,6 +98,7 @@ void end_vfork(pid_t child) {
 
 static void mark_dead(Thread *thread) {
   wake(thread);
+  leave_fifo(thread);
   thread->state = DEAD;
 }
 
@@ -89,7 +110,11 @@ static void end_process(Process *process, int status) {
   /* The kernel has released the robust mutexes of the process. */
   wake_changed_futexes(process);
   close(process->pidfd);
+  append(&zombies[process->tree->node - nodes], &process->pid, sizeof process->pid);
   remove_timers(process, false);
+  remove_request_queues(process);
+  if (is_process_1(process)) process->tree->node->jail->first = NULL;
+  if (process->fatal_signal) status = W_EXITCODE(0, process->fatal_signal);
   end_vfork(process->pid);
   if (process->pid == process->tree->first_pid) process->tree->status = status;
   /*
@@ -106,7 +131,8 @@ static void record_death(Thread *thread, int status) {
   Process *process = thread->process;
   if (thread->tid != process->pid) return;
   bool is_unexplained = WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL && !process->is_killed &&
-                        process->tree->status < 0;
+                        process->tree->status < 0 &&
+                        (is_process_1(process) || !is_shutting_down(process->tree->node));
   end_process(process, status);
   /* No replay would repeat this death, so it must not look like a crash of the program. */
   if (is_unexplained)
@@ -137,6 +163,7 @@ int await_stop(Thread *thread) {
       /* A thread that calls `execve` takes the place and the ID of the main thread. */
       if (reporter) mark_dead(reporter);
       thread->tid = tid;
+      thread->inner_tid = thread->process->inner_pid;
       return status;
     }
     if (!reporter && WIFSTOPPED(status)) early_tid = tid;

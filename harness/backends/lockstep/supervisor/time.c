@@ -1,7 +1,8 @@
 /*
  * Reading the clock and sleeping. Most readings go through guest/vdso.c, and never reach this file.
  */
-#include "supervisor.h"
+#include "jails.h"
+#include <sys/timex.h>
 
 /*
  * Sleeps end late, as they do on a real machine. Without that, the monitor thread of Go would cause
@@ -34,12 +35,46 @@ long deadline_at(clockid_t clock, long time) {
   return time >= NEVER ? NEVER : time - clock_base(clock_page, clock);
 }
 
-static long read_clock(clockid_t clock) { return clock_base(clock_page, clock) + now(); }
+/* Reads a clock of the running node that counts real time. */
+long read_clock(clockid_t clock) { return clock_base(clock_page, clock) + now(); }
+
+/*
+ * Returns -1 if there is no such clock. A negative number holds the ID of a process or, with the
+ * bit 4, of a thread.
+ */
+static long read_processor_time(const Thread *thread, clockid_t clock) {
+  if (clock == CLOCK_PROCESS_CPUTIME_ID) return thread->process->used;
+  if (clock == CLOCK_THREAD_CPUTIME_ID) return thread->used;
+  pid_t id = ~(clock >> 3);
+  const Thread *owner = clock >= 0 ? NULL : id == 0 ? thread : find_inner_thread(thread, id);
+  return !owner ? -1 : clock & 4 ? owner->used : owner->process->used;
+}
 
 void handle_clock_gettime(Thread *thread) {
-  write_duration(thread, argument(thread, 1), read_clock(argument(thread, 0)), 1);
+  clockid_t clock = argument(thread, 0);
+  long time = is_real_time(clock) ? read_clock(clock) : read_processor_time(thread, clock);
+  if (time >= 0) write_duration(thread, argument(thread, 1), time, 1);
   thread->vain_polls++;
-  answer(thread, 0);
+  answer(thread, time < 0 ? -EINVAL : 0);
+}
+
+/* A program that only asks learns that the clock is synchronized, also if a fault has skewed it. */
+void handle_adjtimex(Thread *thread) {
+  long address = argument(thread, thread->registers.orig_rax == SYS_clock_adjtime);
+  struct timex state;
+  if (!peek(thread, address, &state, sizeof state)) return answer(thread, -EFAULT);
+  if (state.modes != 0 && state.modes != ADJ_OFFSET_SS_READ)
+    return refuse_call(thread, DIFFERS(set_clock), 2);
+  long ns = read_clock(CLOCK_REALTIME);
+  state = (struct timex){.modes = state.modes,
+                         .maxerror = 1000,
+                         .status = STA_PLL,
+                         .constant = 2,
+                         .precision = 1,
+                         .tolerance = 500 << 16,
+                         .time = {ns / SECOND, ns % SECOND / MICROSECOND},
+                         .tick = 10000};
+  answer(thread, poke(thread, address, &state, sizeof state) ? TIME_OK : -EFAULT);
 }
 
 void handle_gettimeofday(Thread *thread) {
@@ -59,7 +94,12 @@ void handle_time(Thread *thread) {
 void handle_nanosleep(Thread *thread) {
   bool has_clock = thread->registers.orig_rax == SYS_clock_nanosleep;
   bool is_absolute = has_clock && argument(thread, 1) & TIMER_ABSTIME;
-  long time = read_duration(thread, argument(thread, has_clock ? 2 : 0), 1);
+  long address = argument(thread, has_clock ? 2 : 0), time = read_duration(thread, address, 1);
+  struct timespec given;
+  /* The kernel reports the error. */
+  if (!peek(thread, address, &given, sizeof given) || given.tv_sec < 0 ||
+      (unsigned long)given.tv_nsec >= SECOND)
+    return;
   long deadline =
       is_absolute ? deadline_at(argument(thread, 0), time) : deadline_after(thread, time);
   long oversleep = MIN_OVERSLEEP + thread->jitter % MAX_OVERSLEEP;

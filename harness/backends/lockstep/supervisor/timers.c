@@ -1,8 +1,8 @@
 /*
- * Alarms, interval timers, POSIX timers and timerfds. Timers that count processor time never
- * expire, because computing is free.
+ * Alarms, interval timers, POSIX timers and timerfds. Those that count processor time use that of
+ * the whole process.
  */
-#include "supervisor.h"
+#include "jails.h"
 #include <dirent.h>
 #include <limits.h>
 #include <sys/time.h>
@@ -20,8 +20,9 @@ typedef struct Timer {
   struct Timer *next;
   TimerKind kind;
   Process *process;
-  long id; /* of a POSIX timer, or the kernel's ID of the eventfd that stands in for a timerfd */
-  int fd;  /* of a timerfd; a copy would keep it open after the process has closed it */
+  /* Of an interval timer or a POSIX timer, or that of the eventfd that stands in for a timerfd. */
+  long id;
+  int fd; /* of a timerfd; a copy would keep it open after the process has closed it */
   clockid_t clock;
   struct sigevent notification;
   long due, interval;
@@ -98,7 +99,15 @@ void remove_timers(const Process *process, bool keeps_those_that_survive_exec) {
   }
 }
 
-static long time_left(const Timer *timer) { return timer->due == NEVER ? 0 : timer->due - now(); }
+/* Returns the present time on the scale of `due`. */
+static long find_present(const Timer *timer) {
+  return is_real_time(timer->clock) ? now() : timer->process->used;
+}
+
+/* A timer that is about to expire must not look disarmed. */
+static long time_left(const Timer *timer) {
+  return timer->due == NEVER ? 0 : later(MICROSECOND, timer->due - find_present(timer));
+}
 
 /* Writes an optional `itimerspec` or `itimerval`: the interval, then the time that is left. */
 static void write_setting(const Thread *thread, long address, const Timer *timer, long unit) {
@@ -110,19 +119,20 @@ static void write_setting(const Thread *thread, long address, const Timer *timer
 static void read_setting(const Thread *thread, long address, Timer *timer, long unit,
                          bool is_absolute) {
   long time = read_duration(thread, address + sizeof(struct timespec), unit);
-  bool counts_processor_time = timer->clock < 0 || timer->clock == CLOCK_PROCESS_CPUTIME_ID ||
-                               timer->clock == CLOCK_THREAD_CPUTIME_ID;
   timer->interval = read_duration(thread, address, unit);
-  if (time == 0 || counts_processor_time) timer->due = NEVER;
-  else timer->due = is_absolute ? deadline_at(timer->clock, time) : deadline_after(thread, time);
+  if (time == 0) timer->due = NEVER;
+  else if (!is_absolute) timer->due = earlier(find_present(timer) + time, NEVER);
+  else timer->due = is_real_time(timer->clock) ? deadline_at(timer->clock, time) : time;
 }
 
-static Timer *find_alarm(Process *process) {
-  return find_timer(process, ALARM, 0) ?: add_timer(process, ALARM, 0);
+static Timer *find_alarm(Process *process, int which) {
+  Timer *timer = find_timer(process, ALARM, which) ?: add_timer(process, ALARM, which);
+  timer->clock = which == ITIMER_REAL ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID;
+  return timer;
 }
 
 void handle_alarm(Thread *thread) {
-  Timer *timer = find_alarm(thread->process);
+  Timer *timer = find_alarm(thread->process, ITIMER_REAL);
   unsigned seconds = argument(thread, 0);
   answer(thread, (time_left(timer) + SECOND - 1) / SECOND);
   timer->due = seconds ? deadline_after(thread, seconds * SECOND) : NEVER;
@@ -130,10 +140,15 @@ void handle_alarm(Thread *thread) {
 }
 
 void handle_itimer(Thread *thread) {
-  Timer unused = {.due = NEVER};
-  Timer *timer = argument(thread, 0) == ITIMER_REAL ? find_alarm(thread->process) : &unused;
-  Timer old = *timer;
   bool sets = thread->registers.orig_rax == SYS_setitimer;
+  struct itimerval given = {0};
+  if (sets) peek(thread, argument(thread, 1), &given, sizeof given);
+  /* The kernel reports the error. */
+  if ((unsigned)argument(thread, 0) > ITIMER_PROF || given.it_value.tv_sec < 0 ||
+      given.it_interval.tv_sec < 0)
+    return;
+  Timer *timer = find_alarm(thread->process, (int)argument(thread, 0));
+  Timer old = *timer;
   if (sets) read_setting(thread, argument(thread, 1), timer, MICROSECOND, false);
   write_setting(thread, argument(thread, sets ? 2 : 1), &old, MICROSECOND);
   answer(thread, 0);
@@ -147,6 +162,10 @@ void handle_timer_create(Thread *thread) {
   timer->notification = (struct sigevent){.sigev_signo = SIGALRM, .sigev_value.sival_int = id};
   if (argument(thread, 1))
     peek(thread, argument(thread, 1), &timer->notification, sizeof timer->notification);
+  /* From here on, the ID of the thread is the outer one. */
+  pid_t *tid = &timer->notification._sigev_un._tid;
+  const Thread *receiver = find_inner_thread(thread, *tid);
+  *tid = receiver && receiver->process == thread->process ? receiver->tid : thread->tid;
   answer(thread, poke(thread, argument(thread, 2), &id, sizeof id) ? 0 : -EFAULT);
 }
 
@@ -249,7 +268,11 @@ static void add_expirations(Timer *timer, uint64_t count) {
     return;
   }
   int copy = borrow(timer->process, timer->fd);
-  if (write(copy, &count, sizeof count) < 0) fail("cannot write to an eventfd");
+  /* The program may have filled the counter, and the supervisor must not sleep on it. */
+  int flags = fcntl(copy, F_GETFL);
+  fcntl(copy, F_SETFL, flags | O_NONBLOCK);
+  (void)!write(copy, &count, sizeof count);
+  fcntl(copy, F_SETFL, flags);
   close(copy);
 }
 
@@ -277,9 +300,11 @@ static void send_timer_signal(Timer *timer, long count) {
 }
 
 static void expire(Timer *timer) {
-  long count = timer->interval ? 1 + (now() - timer->due) / timer->interval : 1;
+  static const int signals[] = {
+      [ITIMER_REAL] = SIGALRM, [ITIMER_VIRTUAL] = SIGVTALRM, [ITIMER_PROF] = SIGPROF};
+  long count = timer->interval ? 1 + (find_present(timer) - timer->due) / timer->interval : 1;
   timer->due = timer->interval ? earlier(timer->due + count * timer->interval, NEVER) : NEVER;
-  if (timer->kind == ALARM) send_signal(timer->process, SIGALRM);
+  if (timer->kind == ALARM) send_signal(timer->process, signals[timer->id]);
   else if (timer->kind == TIMERFD) add_expirations(timer, count);
   else send_timer_signal(timer, count);
 }
@@ -291,7 +316,7 @@ long fire_timers(void) {
    * expiry.
    */
   for (Timer *timer = timers; timer;) {
-    if (timer->due > now()) timer = timer->next;
+    if (timer->due > find_present(timer)) timer = timer->next;
     else {
       expire(timer);
       timer = timers;
@@ -299,6 +324,7 @@ long fire_timers(void) {
   }
   long next = NEVER;
   FOR_EACH(Timer, timer, timers) {
+    if (!is_real_time(timer->clock)) continue;
     bool is_rapid = timer->interval > 0 && timer->due < now() + MIN_TIMER_GAP;
     next = earlier(next, is_rapid ? now() + MIN_TIMER_GAP : timer->due);
   }

@@ -39,11 +39,11 @@ void poke_zeros(const Thread *thread, long address, size_t size) {
 
 /*
  * Copies a replacement for an argument into the thread's memory, and returns its address. It goes
- * into the unused end of the shared page, because the stack of a goroutine may have no room. Each
+ * into the page after the vDSO, because the stack of a goroutine may have no room. Each
  * call overwrites the last.
  */
 long push_scratch(const Thread *thread, const void *data, size_t size) {
-  long address = VDSO_ADDRESS + SHARED_SIZE - 256;
+  long address = VDSO_ADDRESS + VDSO_SIZE;
   poke(thread, address, data, size);
   return address;
 }
@@ -83,20 +83,33 @@ long run_call(Thread *thread, Registers registers) {
   return registers.rax;
 }
 
+/* Lets the thread make its call again when it continues, after the handlers of pending signals. */
+void repeat_call(Thread *thread) {
+  Registers registers = thread->registers;
+  registers.rax = registers.orig_rax;
+  registers.orig_rax = -1;
+  registers.rip -= SYSCALL_INSTRUCTION_SIZE;
+  ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
+}
+
 /*
  * Undoes `run_call` after an attempt that had no effect: the thread stands at the entry of its call
  * again. Returns false if a signal came first. The thread then repeats the call by itself, and the
  * handler must do nothing more.
  */
 bool rewind_call(Thread *thread) {
-  Registers registers = thread->registers;
-  registers.rax = registers.orig_rax;
-  registers.orig_rax = -1;
-  registers.rip -= SYSCALL_INSTRUCTION_SIZE;
-  ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
+  repeat_call(thread);
   ptrace(PTRACE_CONT, thread->tid, 0, 0);
   int status = await_stop(thread);
-  if (status >> 16 == PTRACE_EVENT_SECCOMP) return true;
-  if (WIFSTOPPED(status)) thread->signal = WSTOPSIG(status);
+  if (status >> 16 == PTRACE_EVENT_SECCOMP) {
+    Registers again;
+    ptrace(PTRACE_GETREGS, thread->tid, 0, &again);
+    if (again.orig_rax == thread->registers.orig_rax && again.rip == thread->registers.rip)
+      return true;
+    give_up(thread, "has overwritten the instruction of a system call during that call");
+    return false;
+  }
+  if (WIFSTOPPED(status) && !end_process_1(thread, WSTOPSIG(status)))
+    thread->signal = WSTOPSIG(status);
   return false;
 }

@@ -2,12 +2,14 @@
  * Reading and writing. A thread is held until its descriptor is ready, and then the kernel runs the
  * call.
  */
-#include "jails.h"
-#include <limits.h>
+#include "files.h"
+#include "network.h"
+#include <linux/major.h>
 #include <stddef.h>
 #include <sys/socket.h>
 #include <sys/sysmacros.h>
 #include <sys/time.h>
+#include <sys/uio.h>
 
 /* A longer write is cut short, as Linux does at 2 GB. */
 #define MAX_WRITE (64 << 20)
@@ -19,7 +21,9 @@ static char part[MAX_PART];
 
 /* Whether a call on such a file never waits. */
 static bool is_always_ready(const struct stat *file) {
-  return S_ISREG(file->st_mode) || S_ISDIR(file->st_mode) || S_ISCHR(file->st_mode);
+  /* Of the devices, only terminals wait. */
+  return S_ISREG(file->st_mode) || S_ISDIR(file->st_mode) ||
+         (S_ISCHR(file->st_mode) && major(file->st_rdev) == MEM_MAJOR);
 }
 
 /* Whether the call works on a regular file. */
@@ -32,32 +36,41 @@ static int message_flags(const Thread *thread) {
   switch (thread->registers.orig_rax) {
   case SYS_recvfrom:
   case SYS_recvmmsg:
+  case SYS_sendmmsg:
   case SYS_sendto: return argument(thread, 3);
   case SYS_recvmsg:
   case SYS_sendmsg: return argument(thread, 2);
+  case SYS_preadv2:
+  case SYS_pwritev2: return argument(thread, 5) & RWF_NOWAIT ? MSG_DONTWAIT : 0;
   default: return 0;
   }
 }
 
-static bool may_block(const Thread *thread, const Target *target) {
+bool may_block(const Thread *thread, const Target *target) {
   return !is_always_ready(&target->file) && !(message_flags(thread) & MSG_DONTWAIT) &&
          !(fcntl(target->copy, F_GETFL) & O_NONBLOCK);
 }
 
-static bool is_ready(const Target *target, short events) {
+bool is_ready(const Target *target, short events) {
   return poll_now(&(struct pollfd){.fd = target->copy, .events = events}, 1) > 0;
 }
 
-/* Holds the thread until the descriptor is ready, or until the timeout of a socket has passed. */
-static WaitResult wait_for_target(Thread *thread, const Target *target, short events) {
+/* Returns when SO_RCVTIMEO or SO_SNDTIMEO ends the thread's call. */
+long find_socket_deadline(const Thread *thread, int socket, int option) {
   struct timeval timeout = {0};
+  getsockopt(socket, SOL_SOCKET, option, &timeout, &(socklen_t){sizeof timeout});
+  long duration = earlier(timeout.tv_sec, NEVER / SECOND) * SECOND + timeout.tv_usec * MICROSECOND;
+  return duration ? deadline_after(thread, duration) : NEVER;
+}
+
+/* Holds the thread until the descriptor is ready, or until the timeout of a socket has passed. */
+WaitResult wait_for_target(Thread *thread, const Target *target, short events) {
   int option = events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO;
-  if (S_ISSOCK(target->file.st_mode))
-    getsockopt(target->copy, SOL_SOCKET, option, &timeout, &(socklen_t){sizeof timeout});
-  long duration = timeout.tv_sec * SECOND + timeout.tv_usec * MICROSECOND;
+  bool is_socket = S_ISSOCK(target->file.st_mode);
   watch(thread, dup(target->copy), events);
   WaitResult result =
-      wait_for(thread, WAITS_FOR_FILES, duration ? deadline_after(thread, duration) : NEVER);
+      wait_for(thread, WAITS_FOR_FILES,
+               is_socket ? find_socket_deadline(thread, target->copy, option) : NEVER);
   if (result == TIMED_OUT) answer(thread, -EAGAIN);
   /*
    * After INTERRUPTED the kernel runs the call. It sees the signal, returns at once, and applies
@@ -70,7 +83,7 @@ static WaitResult wait_for_target(Thread *thread, const Target *target, short ev
  * Runs the call as if the descriptor were non-blocking. Nobody can notice, because no other thread
  * runs meanwhile.
  */
-static long run_without_blocking(Thread *thread, const Target *target) {
+long run_without_blocking(Thread *thread, const Target *target) {
   int flags = fcntl(target->copy, F_GETFL);
   fcntl(target->copy, F_SETFL, flags | O_NONBLOCK);
   long result = run_call(thread, thread->registers);
@@ -108,7 +121,8 @@ static void read_random_device(Thread *thread) {
 static bool is_plain(const Thread *thread) {
   long call = thread->registers.orig_rax;
   if (call == SYS_sendto || call == SYS_recvfrom) return argument(thread, 4) == 0;
-  if (call != SYS_sendmsg && call != SYS_recvmsg) return call != SYS_recvmmsg;
+  if (call != SYS_sendmsg && call != SYS_recvmsg)
+    return call != SYS_recvmmsg && call != SYS_sendmmsg;
   struct msghdr message;
   return peek(thread, argument(thread, 1), &message, sizeof message) && !message.msg_name &&
          message.msg_controllen == 0;
@@ -149,11 +163,16 @@ static void read_from(Thread *thread, const Target *target) {
   /* A signalfd has no file type. */
   if (thread->process->has_signalfd && !(target->file.st_mode & S_IFMT))
     check_pending_signals(thread);
-  if (!may_block(thread, target)) return;
-  if (waits_for_all(thread, target)) return read_in_parts(thread, target);
-  if (is_ready(target, POLLIN) || has_signal(thread)) return;
-  if (may_have_signalfd_input(thread) && try_anyway(thread, target)) return;
-  wait_for_target(thread, target, POLLIN);
+  if (S_ISSOCK(target->file.st_mode) && report_timeout(thread, target)) return;
+  bool blocks = may_block(thread, target);
+  if (blocks && waits_for_all(thread, target)) return read_in_parts(thread, target);
+  if (blocks && !is_ready(target, POLLIN) && !has_signal(thread)) {
+    if (!may_have_signalfd_input(thread) || !try_anyway(thread, target))
+      wait_for_target(thread, target, POLLIN);
+    return;
+  }
+  long call = thread->registers.orig_rax;
+  if (call == SYS_recvmsg || call == SYS_recvmmsg) receive_with_control(thread);
 }
 
 void handle_read(Thread *thread) {
@@ -161,25 +180,40 @@ void handle_read(Thread *thread) {
   if (target) read_from(thread, target);
 }
 
-/*
- * Returns 1 or 2 if the file is the standard output or error of the thread's process tree, and
- * otherwise 0.
- */
-static int find_tree_output(const Thread *thread, const struct stat *file) {
-  for (int fd = 1; fd <= 2; fd++)
-    if (S_ISFIFO(file->st_mode) && file->st_ino == thread->process->tree->output_inodes[fd - 1])
-      return fd;
-  return 0;
+/* The standard output or error of a process tree. Others can reach it, as by /proc/1/fd/1. */
+typedef struct {
+  Tree *tree;
+  int fd;
+} Output;
+
+static Output find_output(const struct stat *file) {
+  for (int fd = 1; fd <= 2 && S_ISFIFO(file->st_mode); fd++)
+    FOR_EACH(Tree, tree, trees)
+      if (file->st_ino == tree->output_inodes[fd - 1] && file->st_dev == tree->pipe_device)
+        return (Output){tree, fd};
+  return (Output){0};
 }
 
-static void write_tree_output(Thread *thread, int fd) {
+static void send_output(Output output, size_t size) {
+  SEND(output, .tree = output.tree, .fd = output.fd, .bytes = {part, size});
+  if (output.fd != 1) return;
+  add_to_digest(part, size);
+  pause_after_turn();
+}
+
+/* If a file is the output of a process tree, this sends what the kernel has put into it. */
+void forward_output(const struct stat *pipe) {
+  Output output = find_output(pipe);
+  if (!output.tree) return;
+  for (ssize_t size; (size = read(output.tree->outputs[output.fd - 1], part, MAX_OUTPUT_PART)) > 0;)
+    send_output(output, size);
+}
+
+static void write_output(Thread *thread, Output output) {
   size_t sent = 0, size;
-  while (sent < MAX_WRITE && (size = read_buffers(thread, sent, part, MAX_OUTPUT_PART)) > 0) {
-    SEND(output, .tree = thread->process->tree, .fd = fd, .bytes = {part, size});
-    if (fd == 1) add_to_digest(part, size);
-    sent += size;
-  }
-  if (fd == 1 && sent > 0) pause_after_turn();
+  for (; sent < MAX_WRITE && (size = read_buffers(thread, sent, part, MAX_OUTPUT_PART));
+       sent += size)
+    send_output(output, size);
   /* Events wait in memory until the turn ends, so a flood must end it. */
   thread->yields = sent >= MAX_OUTPUT_PART;
   answer(thread, sent > 0 || measure_buffers(thread) == 0 ? (long)sent : -EFAULT);
@@ -210,16 +244,24 @@ static void write_in_parts(Thread *thread, const Target *target, size_t total) {
 static void write_to(Thread *thread, const Target *target) {
   if (S_ISREG(target->file.st_mode)) return note_file_write(&target->file);
   thread->vain_polls = 0;
-  int fd = find_tree_output(thread, &target->file);
-  if (fd) return write_tree_output(thread, fd);
-  if (S_ISSOCK(target->file.st_mode) && refuse_datagram(thread, target->copy)) return;
+  Output output = find_output(&target->file);
+  if (output.tree) return write_output(thread, output);
+  bool is_socket = S_ISSOCK(target->file.st_mode);
+  if (is_socket && (is_udp(target->copy) ? send_datagrams(thread, target->copy)
+                                         : report_timeout(thread, target)))
+    return;
   if (!may_block(thread, target)) return;
-  size_t size = measure_buffers(thread);
+  /* A batch sends as many messages as fit. */
+  size_t size = thread->registers.orig_rax == SYS_sendmmsg ? 0 : measure_buffers(thread);
   if (size > PIPE_BUF && is_plain(thread)) return write_in_parts(thread, target, size);
-  if (is_ready(target, POLLOUT) || has_signal(thread)) return;
-  /* A socket takes more bytes long after `poll` has stopped calling it writable. */
-  if (size <= PIPE_BUF && try_anyway(thread, target)) return;
-  wait_for_target(thread, target, POLLOUT);
+  /*
+   * `poll` cannot tell whether a long message fits, or whether the receiver of a datagram has room.
+   * And a socket takes more bytes long after `poll` has stopped calling it writable.
+   */
+  bool is_writable = is_ready(target, POLLOUT);
+  if ((is_writable && is_plain(thread)) || has_signal(thread) || try_anyway(thread, target)) return;
+  if (!is_writable) wait_for_target(thread, target, POLLOUT);
+  else retry_later(thread, find_socket_deadline(thread, target->copy, SO_SNDTIMEO));
 }
 
 void handle_write(Thread *thread) {

@@ -1,4 +1,5 @@
 /* Starts process trees, feeds their input, and reports their end. */
+#include "files.h"
 #include "jails.h"
 #include <stdarg.h>
 #include <sys/personality.h>
@@ -40,12 +41,15 @@ static void reset_process(void) {
 static _Noreturn void become_tree(Node *node, char *const argv[], char *const env[],
                                   const char *folder) {
   if (ptrace(PTRACE_TRACEME, 0, 0, 0)) fail("cannot use ptrace");
-  raise(SIGSTOP);
-  if (chroot(enter_jail(node)) || chdir(folder)) fail("cannot enter %s", folder);
+  kill(getpid(), SIGSTOP);
+  if (node->jail) enter_jail(node);
+  else if (chroot(SANDBOX)) fail("cannot enter the sandbox");
   /* The supervisor's copies would keep the pipes and sockets of other process trees open. */
   if (syscall(SYS_close_range, 3, ~0U, 0)) fail("cannot close descriptors, which needs Linux 5.9");
+  if (chdir(folder)) fail("cannot enter %s", folder);
   reset_process();
   install_filter();
+  sched_yield();
   /* `execvp` searches the PATH of `environ`. */
   environ = (char **)env;
   execvp(argv[0], argv);
@@ -64,9 +68,22 @@ static void create_pipes(Tree *tree, int standard[3]) {
     else {
       tree->outputs[fd - 1] = ends[0];
       tree->output_inodes[fd - 1] = pipe.st_ino;
+      tree->pipe_device = pipe.st_dev;
+      fcntl(ends[0], F_SETFL, O_NONBLOCK);
     }
   }
   fcntl(tree->input, F_SETFL, O_NONBLOCK);
+}
+
+/* The kernel reuses the device numbers of /proc, depending on what else runs on the host. */
+static void note_proc_of(const Thread *thread) {
+  char path[32];
+  struct stat proc;
+  snprintf(path, sizeof path, "/proc/%d/root", thread->tid);
+  int root = open(path, O_PATH | O_CLOEXEC), folder = open_in_root(root, "/proc", O_PATH, 0);
+  if (!fstat(folder, &proc)) note_new_device(proc.st_dev);
+  close(folder);
+  close(root);
 }
 
 void start_tree(int id, Node *node, char *const argv[], char *const env[], const char *folder) {
@@ -77,7 +94,7 @@ void start_tree(int id, Node *node, char *const argv[], char *const env[], const
 
   int standard[3];
   create_pipes(tree, standard);
-  tree->first_pid = fork();
+  tree->first_pid = fork_into(node);
   if (tree->first_pid < 0) fail("cannot fork");
   if (tree->first_pid == 0) {
     for (int fd = 0; fd < 3; fd++) dup2(standard[fd], fd);
@@ -85,11 +102,17 @@ void start_tree(int id, Node *node, char *const argv[], char *const env[], const
   }
   for (int fd = 0; fd < 3; fd++) close(standard[fd]);
 
-  await_stop(add_thread(tree->first_pid, NULL, tree));
+  Thread *thread = add_thread(tree->first_pid, NULL, tree);
+  if (node->jail && !node->jail->first) node->jail->first = thread->process;
+  await_stop(thread);
   long options = PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK |
                  PTRACE_O_TRACEVFORK | PTRACE_O_TRACEEXEC | PTRACE_O_TRACESYSGOOD |
                  PTRACE_O_EXITKILL;
   if (ptrace(PTRACE_SETOPTIONS, tree->first_pid, 0, options)) fail("cannot use ptrace");
+  /* It is confined when it reaches its first trapped call. No other thread may see it before. */
+  ptrace(PTRACE_CONT, thread->tid, 0, 0);
+  await_stop(thread);
+  if (thread->state != DEAD && is_process_1(thread->process)) note_proc_of(thread);
 }
 
 void signal_tree(Tree *tree, int signal) {
@@ -124,7 +147,6 @@ void feed_trees(void) {
 static void report_failed_start(Tree *tree) {
   char text[256] = "could not be started: ";
   size_t length = strlen(text);
-  fcntl(tree->outputs[1], F_SETFL, O_NONBLOCK);
   ssize_t size = read(tree->outputs[1], text + length, sizeof text - length);
   if (size <= 0) return;
   text[length + size - strlen("\n")] = 0;

@@ -5,7 +5,7 @@
  * Calls on regular files are not steps. How many of them a program makes while it loads depends on
  * its folder and on caches such as Python's .pyc files, and that must not change the schedule.
  */
-#include "supervisor.h"
+#include "files.h"
 
 #define MAX_STEPS_PER_TURN 200
 #define STEP_COST MICROSECOND
@@ -19,19 +19,15 @@
  * calls.
  */
 #define MAX_FILE_CALLS_PER_STEP 20000
-#define MAX_GAIN_BETWEEN_STOPS (2 * READINGS_PER_STEP * READING_COST)
+#define MAX_GAIN_BETWEEN_STOPS (2 * READINGS_PER_STEP * (READING_COST << MAX_COST_DOUBLINGS))
 
 uint64_t digest = 0xcbf29ce484222325;
-long steps;
+long steps, stops;
 FILE *trace;
 
-/*
- * FNV-1a. Two runs with the same digest took the same steps at the same times, and printed the same
- * bytes.
+/* Two runs with the same digest took the same steps at the same times, and printed the same bytes.
  */
-void add_to_digest(const void *data, size_t size) {
-  for (size_t i = 0; i < size; i++) digest = (digest ^ ((const uint8_t *)data)[i]) * 0x100000001b3;
-}
+void add_to_digest(const void *data, size_t size) { digest = hash(digest, data, size); }
 
 static void count_step(Thread *thread, const char *name) {
   /*
@@ -61,7 +57,8 @@ static bool enter_call(Thread *thread) {
   const Call *call = find_call(thread->registers.orig_rax);
   bool is_step = !call->is_file_call || !call->is_file_call(thread) ||
                  ++thread->file_calls > MAX_FILE_CALLS_PER_STEP;
-  if (is_step) count_step(thread, call->name);
+  if (is_step) count_step(thread, call->name ?: "other");
+  thread->spin.passes = 0;
   thread->is_in_call = true;
   thread->entered = now();
   thread->written = 0;
@@ -74,7 +71,7 @@ static bool enter_call(Thread *thread) {
 static void adopt_child(Thread *parent, bool is_vfork) {
   unsigned long tid;
   if (ptrace(PTRACE_GETEVENTMSG, parent->tid, 0, &tid)) return;
-  await_stop(add_thread(tid, parent->process, parent->process->tree));
+  await_stop(add_thread(tid, parent, parent->process->tree));
   enforce_thread_limits(parent);
   if (!is_vfork || parent->state == DEAD) return;
   parent->state = WAITS_FOR_VFORK;
@@ -87,37 +84,47 @@ static bool receive_signal(Thread *thread, int signal) {
     count_step(thread, "rdtsc");
     return true;
   }
+  if (signal == SIGSYS && was_refused(thread)) return enter_call(thread);
+  if (signal == SIGTRAP && is_at_loop(thread)) {
+    bool rests = count_pass(thread);
+    if (rests) count_step(thread, "spin");
+    return rests;
+  }
   /*
    * A real stop would confuse ptrace. `notice_signal` has already taken the process out of the
    * schedule.
    */
   if (signal == SIGSTOP) thread->yields = true;
-  else thread->signal = signal;
+  else if (!end_process_1(thread, signal)) thread->signal = signal;
   return false;
 }
 
 /*
- * The clock is writable, because each reading advances it. A wild pointer in one process tree must
- * not change the time of all.
+ * The shared clock is writable, because each reading advances it. A wild pointer in one process
+ * tree must not change the time of all, so the supervisor takes over only a plausible gain.
  */
-static void guard_clock(Thread *thread, ClockPage before) {
-  ClockPage after = *clock_page;
-  bool is_plausible = after.now >= before.now && after.now <= before.now + MAX_GAIN_BETWEEN_STOPS;
-  after.now = before.now;
-  after.readings = before.readings;
-  if (is_plausible && !memcmp(&after, &before, sizeof before)) return;
-  *clock_page = before;
-  give_up(thread, "has overwritten the memory that holds the virtual clock");
+static void read_shared_clock(Thread *thread) {
+  ClockPage shown = *shared_clock, expected = *clock_page;
+  expected.now = shown.now;
+  expected.readings = shown.readings;
+  long limit = now() + MAX_GAIN_BETWEEN_STOPS + READINGS_PER_STEP * expected.extra_cost;
+  if (shown.now >= now() && shown.now <= limit && !memcmp(&shown, &expected, sizeof shown))
+    *clock_page = shown;
+  else give_up(thread, "has overwritten the memory that holds the virtual clock");
 }
 
 /* Lets the thread run to its next stop. Returns whether it has taken a step. */
 static bool resume(Thread *thread) {
-  ClockPage before = *clock_page;
+  avoid_dead_ends(thread);
+  *shared_clock = *clock_page;
   forget_target();
   ptrace(PTRACE_CONT, thread->tid, 0, thread->signal);
   thread->signal = 0;
+  thread->runs_freely = true;
   int status = await_stop(thread);
-  guard_clock(thread, before);
+  thread->runs_freely = false;
+  stops++;
+  read_shared_clock(thread);
   if (thread->state == DEAD) return false;
   ptrace(PTRACE_GETREGS, thread->tid, 0, &thread->registers);
   int event = status >> 16;
@@ -142,7 +149,10 @@ void take_turn(Thread *thread) {
        left > 0 && now() < end;) {
     if (thread->is_in_call) run_handler(thread);
     if (thread->state != RUNNABLE || thread->yields) break;
+    long start = now();
     left -= resume(thread);
+    thread->used += now() - start;
+    thread->process->used += now() - start;
     if (thread->state != RUNNABLE) break;
   }
   forget_target();

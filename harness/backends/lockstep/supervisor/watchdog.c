@@ -1,12 +1,14 @@
 /*
  * Notices a thread that does not come back. The supervisor can switch threads only at system calls,
- * so a thread that spins until another one acts would spin for ever. The limit is in processor
- * time, so that a busy host does not trigger it.
+ * so a thread that spins until another one acts would spin for ever (spin.c). The limits are in
+ * processor time, so that a busy host does not trigger them.
  */
-#include "supervisor.h"
+#include "jails.h"
 #include <sys/time.h>
 
 #define TICK_US 250000
+/* When the supervisor first looks at a loop. It looks again whenever the time has doubled. */
+#define FIRST_LOOK (400 * MILLISECOND)
 /*
  * A thread may use this many times the spin limit while the virtual clock advances by one window.
  */
@@ -43,10 +45,10 @@ static bool starves_clock(Thread *thread, long used) {
  */
 void check_progress(Thread *thread) {
   static struct {
-    long step, used;
+    long stop, used, next_look;
     pid_t tid;
     int sleeping_ticks;
-  } since = {.step = -1};
+  } since = {.stop = -1};
 
   char text[1024], state = 0;
   long user = 0, system = 0;
@@ -56,11 +58,16 @@ void check_progress(Thread *thread) {
   sscanf(fields, ") %c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %ld %ld", &state, &user, &system);
   long used = (user + system) * (SECOND / sysconf(_SC_CLK_TCK));
 
-  if (since.step != steps || since.tid != thread->tid)
-    since = (typeof(since)){.step = steps, .used = used, .tid = thread->tid};
-  since.sleeping_ticks = state == 'S' ? since.sleeping_ticks + 1 : 0;
-  if (used - since.used >= spin_limit) {
-    since.step = -1;
+  if (since.stop != stops || since.tid != thread->tid)
+    since = (typeof(since)){stops, used, FIRST_LOOK, thread->tid};
+  since.sleeping_ticks = state == 'S' || state == 't' ? since.sleeping_ticks + 1 : 0;
+  bool is_overdue = used - since.used >= spin_limit;
+  if (thread->runs_freely && (is_overdue || used - since.used >= since.next_look)) {
+    since.next_look *= 2;
+    look_for_dead_end(thread, is_overdue);
+  }
+  if (is_overdue) {
+    since.stop = -1;
     give_up(thread, "computed for %g s without a system call, so no other thread could run",
             (double)spin_limit / SECOND);
   } else if (starves_clock(thread, used)) {
@@ -72,8 +79,8 @@ void check_progress(Thread *thread) {
      * No handled call sleeps in the kernel, but a slow network file system looks the same for a
      * while.
      */
-    since.step = -1;
+    since.stop = -1;
     read_text(text, sizeof text, "/proc/%d/syscall", thread->tid);
     give_up(thread, "sleeps in system call %ld, which the supervisor does not emulate", atol(text));
-  }
+  } else enforce_memory_limit(thread);
 }

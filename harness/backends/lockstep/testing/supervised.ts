@@ -3,7 +3,13 @@ import { existsSync } from 'node:fs'
 import { seconds } from '../../../base/clock.ts'
 import { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from '../build.ts'
-import { type ProcessTree, Supervisor, type TreeSpec } from '../supervisor.ts'
+import {
+  type Difference,
+  type JailSettings,
+  type ProcessTree,
+  Supervisor,
+  type TreeSpec,
+} from '../supervisor.ts'
 
 const SYSTEM_FOLDERS = ['/bin', '/etc', '/lib', '/lib64', '/opt', '/sbin', '/usr'].filter(
   existsSync,
@@ -17,6 +23,8 @@ export interface SupervisedOptions extends Partial<Omit<TreeSpec, 'argv'>> {
   readonly executable?: string
   /** Whether the process tree runs in a jail, as a real server does. It is then user 70 of group 80. */
   readonly hasJail?: boolean
+  /** Asks for a jail with other settings. */
+  readonly jail?: JailSettings
   readonly seed?: number
   readonly spinLimitMs?: number
   readonly traceFile?: string
@@ -24,6 +32,8 @@ export interface SupervisedOptions extends Partial<Omit<TreeSpec, 'argv'>> {
   readonly flags?: readonly string[]
   /** Pairs of a path on the host and its path in the sandbox. The host's system folders are always there. */
   readonly mounts?: readonly (readonly [string, string])[]
+  /** Called before the process tree starts, to prepare its jail. */
+  onJail?(supervisor: Supervisor): void
   /** Called at time 0, to schedule input or faults. */
   onStart?(tree: ProcessTree, supervisor: Supervisor, clock: Scheduler): void
   onOutput?(text: string, supervisor: Supervisor): void
@@ -39,6 +49,8 @@ export interface SupervisedResult {
   /** The virtual time at which the process tree ended. */
   readonly ns: number
   readonly digest: string
+  /** Those that are more than a call with a fallback. */
+  readonly differences: readonly Difference[]
 }
 
 /** @throws Error if the supervisor prints anything, as it does when a sanitizer objects */
@@ -48,10 +60,14 @@ export const runSupervised = async (
 ): Promise<SupervisedResult> => {
   const clock = new Scheduler(seconds(100_000))
   const executable = options.executable ?? (await ensureSupervisor(flags))
-  const supervisor = await Supervisor.start(clock, { ...options, executable, seed })
+  const differences: Difference[] = []
+  const onDifference = (one: Difference) => one.kind !== 'OPTIONAL' && differences.push(one)
+  const supervisor = await Supervisor.start(clock, { ...options, executable, seed, onDifference })
   for (const folder of SYSTEM_FOLDERS) supervisor.bind(folder, folder)
   for (const [source, target] of mounts) supervisor.bind(source, target)
-  if (options.hasJail) supervisor.createJail(0, 'jail', { user: 70, group: 80 })
+  if (options.hasJail || options.jail)
+    supervisor.createJail(0, 'localhost', { user: 70, group: 80, ...options.jail })
+  options.onJail?.(supervisor)
 
   const printed = { 1: '', 2: '' }
   let stuck: string | undefined
@@ -76,5 +92,13 @@ export const runSupervised = async (
     if (complaints !== '') throw new Error(`the supervisor printed: ${complaints}`)
   })
   const { digest } = supervisor
-  return { output: printed[1], errors: printed[2], exit, stuck, ns: clock.now(), digest }
+  return {
+    output: printed[1],
+    errors: printed[2],
+    exit,
+    stuck,
+    ns: clock.now(),
+    digest,
+    differences,
+  }
 }

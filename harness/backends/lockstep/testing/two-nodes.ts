@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { seconds } from '../../../base/clock.ts'
 import { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from '../build.ts'
+import type { DiskRules } from '../disks.ts'
 import type { SupervisedNodes } from '../nodes.ts'
 import { Supervisor } from '../supervisor.ts'
 import { SANITIZERS } from './supervised.ts'
@@ -15,7 +16,10 @@ export interface TestNodes extends SupervisedNodes {
   run(node: 'a' | 'b', script: string): Promise<string>
 }
 
-export const withTwoNodes = async <T>(work: (nodes: TestNodes) => Promise<T>): Promise<T> => {
+export const withTwoNodes = async <T>(
+  work: (nodes: TestNodes) => Promise<T>,
+  diskRules: DiskRules = 'ext4',
+): Promise<T> => {
   const clock = new Scheduler(seconds(10_000))
   const executable = await ensureSupervisor(SANITIZERS)
   const supervisor = await Supervisor.start(clock, { executable, seed: 1 })
@@ -34,8 +38,10 @@ export const withTwoNodes = async <T>(work: (nodes: TestNodes) => Promise<T>): P
       )
     })
   const processes = { state: async () => ({ state: 'running', pid: 1, cpuNs: undefined }) as const }
-  return clock.run(work({ supervisor, clock, names, processes, run })).finally(async () => {
-    const complaints = await supervisor.close()
-    if (complaints !== '') throw new Error(`the supervisor printed: ${complaints}`)
-  })
+  return clock
+    .run(work({ supervisor, clock, names, processes, run, diskRules }))
+    .finally(async () => {
+      const complaints = await supervisor.close()
+      if (complaints !== '') throw new Error(`the supervisor printed: ${complaints}`)
+    })
 }

@@ -54,6 +54,8 @@ export interface ProgramHost {
   setAlarm(ns: number, callback: () => void): () => void
   /** The folder in which a node may keep data across restarts, as a path for this process. */
   locateData(node: string): string
+  /** Runs a change of the data folders, for a host that may have to repeat it. The change must call `locateData` itself. */
+  changeFiles?(change: () => void): void
   /** The file in which a node's Antithesis SDK writes its records, as a path for this process. */
   locateAssertions(node: string): string
   start(node: string, listener: ProgramListener): ProgramProcess

@@ -1,5 +1,5 @@
 /** One node of a user's program: a process that reads messages on standard input and prints messages on standard output. */
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, rmSync } from 'node:fs'
 import type { Exit, Observation } from '../../../../checkers/shared/fault-events.ts'
 import { milliseconds, sleep } from '../../../base/clock.ts'
 import type { Ending, ProcessState } from '../../../plugin/capabilities/processes.ts'
@@ -66,9 +66,20 @@ export class ProgramNode {
     return this.context.host.locateData(this.name)
   }
 
+  /** Removes the data folder. This is synchronous, because virtual time would pass while a thread pool works. */
+  wipe(): void {
+    this.changeFiles(() => rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 }))
+  }
+
+  private changeFiles(change: () => void): void {
+    const { host } = this.context
+    if (host.changeFiles === undefined) change()
+    else host.changeFiles(change)
+  }
+
   start(): void {
     const { host, printed } = this.context
-    mkdirSync(this.folder, { recursive: true })
+    this.changeFiles(() => mkdirSync(this.folder, { recursive: true }))
     this.startedAt = host.clock.now()
     this.isEnding = false
     this.unfinished = ''

@@ -1,6 +1,6 @@
 /** A cluster of programs that speak Maelstrom's protocol, with schism as their network. */
 
-import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
@@ -195,8 +195,7 @@ class ProcessCluster {
       // Single processes cannot be listed or signalled here, because faults act on a node's whole process group.
       list: async () => [],
       signal: async () => {},
-      // These calls are synchronous, because virtual time would pass while a thread pool works.
-      wipe: onEach(({ folder }) => rmSync(folder, { recursive: true, force: true, maxRetries: 5 })),
+      wipe: onEach((node) => node.wipe()),
       isWiped: async (name) => {
         const { folder } = this.nodes.get(name)!
         return !existsSync(folder) || readdirSync(folder).length === 0

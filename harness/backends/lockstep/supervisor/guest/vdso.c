@@ -6,18 +6,23 @@
 #include <sys/syscall.h>
 #include <sys/time.h>
 
+static long make_call(long number, long first, long second) {
+  __asm__ volatile("syscall" : "+a"(number) : "D"(first), "S"(second) : "rcx", "r11", "memory");
+  return number;
+}
+
 static long read_clock(clockid_t clock) {
-  volatile ClockPage *page = (ClockPage *)(VDSO_ADDRESS + VDSO_SIZE);
+  volatile ClockPage *page = (ClockPage *)CLOCK_ADDRESS;
   /* A loop that waits for the clock must stop now and then, so that other threads get a turn. */
-  if (++page->readings >= READINGS_PER_STEP) {
-    long call = SYS_sched_yield;
-    __asm__ volatile("syscall" : "+a"(call) : "D"(CLOCK_WAS_READ) : "rcx", "r11", "memory");
-  }
-  page->now += READING_COST;
+  if (++page->readings >= READINGS_PER_STEP) make_call(SYS_sched_yield, CLOCK_WAS_READ, 0);
+  long doublings = page->readings / 2;
+  page->now += page->extra_cost +
+               (READING_COST << (doublings < MAX_COST_DOUBLINGS ? doublings : MAX_COST_DOUBLINGS));
   return clock_base(page, clock) + page->now;
 }
 
 int __vdso_clock_gettime(clockid_t clock, struct timespec *result) {
+  if (!is_real_time(clock)) return make_call(SYS_clock_gettime, clock, (long)result);
   long ns = read_clock(clock);
   *result = (struct timespec){ns / SECOND, ns % SECOND};
   return 0;

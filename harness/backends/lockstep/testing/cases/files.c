@@ -111,6 +111,20 @@ CASE(a_listing_has_the_inodes_of_stat_and_on_virtual_time_a_fixed_order) {
   EQUAL(SYS(getdents64, dirfd(folder), (long[64]){0}, 512), 0);
 }
 
+CASE(a_program_can_set_both_times_of_a_file) {
+  struct stat file;
+  int fd = creat("timed", 0600);
+  EQUAL(SYS(utime, "timed", (time_t[]){1, 2}), 0);
+  CHECK(!fstat(fd, &file) && file.st_atime == 1 && file.st_mtime == 2);
+  EQUAL(SYS(utimes, "timed", (struct timeval[]){{3}, {4}}), 0);
+  CHECK(!fstat(fd, &file) && file.st_atime == 3 && file.st_mtime == 4);
+  EQUAL(SYS(futimesat, AT_FDCWD, "timed", (struct timeval[]){{5}, {6}}), 0);
+  EQUAL(futimens(fd, (struct timespec[]){{0, UTIME_OMIT}, {0, UTIME_NOW}}), 0);
+  CHECK(!fstat(fd, &file) && file.st_atime == 5 && labs(file.st_mtime - time(NULL)) < 60);
+  close(fd);
+  EQUAL(SYS(fsync, fd), -EBADF);
+}
+
 VIRTUAL_CASE(a_new_file_inherits_nothing_from_a_removed_one) {
   int fd = create("d");
   write(fd, "a", 1);

@@ -104,5 +104,3 @@ CASE(a_robust_mutex_passes_on_when_its_owner_dies) {
   while (!*is_locked) sleep_ms(1);
   EQUAL(pthread_mutex_lock(robust), EOWNERDEAD);
 }
-
-SOLO_CASE(use_priority_inheritance) { SYS(futex, &word, FUTEX_LOCK_PI_PRIVATE, 0, NULL); }

@@ -47,20 +47,20 @@ VIRTUAL_CASE(the_machine_is_idle_and_has_two_processors_and_8_gb) {
   struct sysinfo info;
   unsigned processor = 9;
   uint64_t mask = 2;
-  CHECK(SYS(getrusage, RUSAGE_SELF, &usage) == 0 && usage.ru_maxrss == 0);
+  CHECK(SYS(getrusage, RUSAGE_SELF, &usage) == 0 && usage.ru_maxrss == 32 << 10);
   CHECK(SYS(times, &used) / 100 == read_ns(CLOCK_MONOTONIC) / SECOND && used.tms_utime == 0);
   CHECK(SYS(sysinfo, &info) == 0 && info.totalram * info.mem_unit == 8L << 30 &&
         info.loads[0] == 0);
-  EQUAL(SYS(sched_setaffinity, 0, sizeof mask, &mask), 0);
   CHECK(SYS(getcpu, &processor, NULL, NULL) == 0 && processor == 0);
   CHECK(SYS(sched_getaffinity, 0, sizeof mask, &mask) == sizeof mask && mask == 3);
   EQUAL(sysconf(_SC_NPROCESSORS_ONLN), 2);
+  EQUAL(SYS(sched_setaffinity, 0, sizeof mask, &(uint64_t){6}), 0);
+  CHECK(SYS(sched_getaffinity, 0, sizeof mask, &mask) == sizeof mask && mask == 2);
+  EQUAL(SYS(sched_setaffinity, 0, sizeof mask, &(uint64_t){4}), -EINVAL);
 }
 
-VIRTUAL_CASE(calls_that_would_bypass_the_supervisor_are_missing) {
-  EQUAL(SYS(io_uring_setup, 1, NULL), -ENOSYS);
-  EQUAL(SYS(sendfile, -1, -1, NULL, 1L), -EINVAL);
-  EQUAL(SYS(splice, -1, NULL, -1, NULL, 1L, 0), -EINVAL);
+CASE(proc_has_the_flags_of_the_processor) {
+  EQUAL(system("grep -q 'flags.* sse2' /proc/cpuinfo"), 0);
 }
 
 /* Prints one line for each source that differs between two runs on a real machine. */

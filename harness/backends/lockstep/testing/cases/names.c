@@ -43,7 +43,8 @@ CASE(folders_and_links_can_be_created) {
   EQUAL(SYS(rmdir, "empty/"), 0);
   int fd = open("first", O_RDWR | O_CREAT, 0600);
   EQUAL(SYS(fallocate, fd, 0, 0L, 5L), 0);
-  EQUAL(SYS(msync, mmap(NULL, 5, PROT_READ, MAP_SHARED, fd, 0), 5L, MS_SYNC), 0);
+  long map = SYS(mmap, NULL, 5L, PROT_READ, MAP_SHARED, fd, 0L);
+  EQUAL(SYS(msync, map, 5L, MS_SYNC), 0);
   EQUAL(SYS(link, "first", "second"), 0);
   EQUAL(SYS(linkat, AT_FDCWD, "second", AT_FDCWD, "third", 0), 0);
   EQUAL(SYS(symlink, "third", "fourth"), 0);

@@ -2,8 +2,8 @@
 #include "cases.h"
 
 /* As in guest/clock-page.h. */
-#define VDSO ((volatile long *)0x7e0000000000L)
-#define CLOCK_PAGE ((volatile long *)0x7e0000004000L)
+#define VDSO ((volatile long *)0x7f0000000000L)
+#define CLOCK_PAGE ((volatile long *)0x7f0000004000L)
 
 static char order[121];
 static volatile int length;
@@ -37,9 +37,11 @@ SOLO_CASE(poll_for_file) {
     if (polls % 1000 == 0) sched_getaffinity(0, sizeof(cpu_set_t), &(cpu_set_t){0});
 }
 
-SOLO_CASE(open_fifo_without_writer) {
-  mkfifo("fifo", 0600);
-  open("fifo", O_RDONLY);
+SOLO_CASE(wait_for_lease) {
+  close(creat("leased", 0600));
+  signal(SIGIO, SIG_IGN);
+  EQUAL(fcntl(open("leased", O_RDONLY), F_SETLEASE, F_RDLCK), 0);
+  open("leased", O_WRONLY);
 }
 
 SOLO_CASE(fork_for_ever) {

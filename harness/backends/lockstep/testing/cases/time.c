@@ -1,5 +1,7 @@
 /* Reading the clock and sleeping. */
 #include "cases.h"
+#include <sys/resource.h>
+#include <sys/timex.h>
 
 #define START_OF_2030 1893456000
 
@@ -71,6 +73,26 @@ CASE(the_cycle_counter_leaves_a_blocked_sigsegv_and_its_handler_alone) {
   CHECK(!memcmp(before, after, sizeof before));
   sigprocmask(SIG_BLOCK, NULL, &mask);
   CHECK(sigismember(&mask, SIGSEGV) && !sigismember(&mask, SIGTERM));
+}
+
+CASE(processor_time_passes_in_a_loop_but_not_in_a_sleep) {
+  struct rusage usage;
+  long before = read_ns(CLOCK_PROCESS_CPUTIME_ID);
+  sleep_ms(5 * BRIEF);
+  CHECK(read_ns(CLOCK_PROCESS_CPUTIME_ID) - before < BRIEF * MS);
+  while (read_ns(CLOCK_THREAD_CPUTIME_ID) < BRIEF * MS) continue;
+  do getrusage(RUSAGE_SELF, &usage);
+  while (usage.ru_utime.tv_usec + usage.ru_stime.tv_usec < 2 * BRIEF * 1000);
+  catch_signal(SIGPROF, 0);
+  setitimer(ITIMER_PROF, &(struct itimerval){{0}, {0, 1000}}, NULL);
+  while (!caught) read_ns(CLOCK_MONOTONIC);
+  EQUAL(SYS(clock_gettime, 99, &(struct timespec){0}), -EINVAL);
+}
+
+CASE(a_program_can_ask_how_good_its_clock_is) {
+  struct timex state = {0};
+  CHECK(SYS(adjtimex, &state) >= 0 && labs(state.time.tv_sec - time(NULL)) < 60);
+  CHECK(SYS(clock_adjtime, CLOCK_REALTIME, &(struct timex){0}) >= 0);
 }
 
 VIRTUAL_CASE(the_cycle_counter_counts_virtual_nanoseconds) {

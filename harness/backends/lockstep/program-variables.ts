@@ -1,0 +1,95 @@
+/**
+ * Chooses the environment variables of a program on virtual time. Each variable moves the stack, so passing all would give other bytes
+ * in another shell. But dropping `BUG=1` from `BUG=1 schism test --program …` would test something else than the user thinks.
+ */
+import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { basename, dirname, extname, join } from 'node:path'
+import { catchMessages } from '../../base/errors.ts'
+
+const SOURCE_FILE = /\.(py|rb|[cm]?[jt]s|go|java|class|clj|exs?|erl|pl|php|lua|sh)$/
+/** Variables that tell a runtime where its libraries are, or how to run. */
+const RUNTIME_VARIABLES =
+  /^(LD_LIBRARY_PATH|CLASSPATH|VIRTUAL_ENV|NODE_(PATH|OPTIONS|ENV)|JAVA_(HOME|TOOL_OPTIONS)|PYTHON(PATH|HOME)|RUBY(LIB|OPT)|GO(DEBUG|GC)|RUST_(LOG|BACKTRACE)|(GEM|BUNDLE|PYENV|RBENV|ASDF|DOTNET)_\w+)$/
+/** Variables of the user's session, which runtimes mention without needing them. */
+const SESSION_VARIABLES =
+  /^(_|CI|TERM|COLORTERM|SHELL|SHLVL|(OLD)?PWD|USER|LOGNAME|HOSTNAME|TMPDIR|TE?MP|EDITOR|DISPLAY|(LC|XDG|SSH|npm)_\w+)$/
+const SKIPPED_FOLDERS = /^(\..*|node_modules|results|findings|target|venv|__pycache__)$/
+const MAX_LISTED_FOLDERS = 300
+const MAX_SEARCHED_FILES = 300
+
+export interface ProgramVariables {
+  /** The names of the user's variables that the program gets, and of those that it does not. The session's are in neither. */
+  readonly passed: readonly string[]
+  readonly withheld: readonly string[]
+}
+
+export interface ProgramSources {
+  /** The program's file, if the command names one. */
+  readonly program: string | undefined
+  /** Otherwise, as for `python3 -m node`, the sources in these folders count. */
+  readonly folders: readonly string[]
+  readonly project: string
+}
+
+/** Passes the variables of runtimes, and those whose names occur in the program's sources. @param fixed those that schism sets */
+export const chooseVariables = (
+  sources: ProgramSources,
+  shell: NodeJS.ProcessEnv,
+  fixed: readonly string[],
+): ProgramVariables => {
+  const contents = readSources(sources)
+  const isNeeded = (name: string): boolean =>
+    RUNTIME_VARIABLES.test(name) || contents.some((bytes) => bytes.includes(name))
+  const names = Object.keys(shell)
+    .filter((name) => !fixed.includes(name) && !SESSION_VARIABLES.test(name))
+    .toSorted()
+  const passed = names.filter(isNeeded)
+  return { passed, withheld: names.filter((name) => !passed.includes(name)) }
+}
+
+/** Lists the source files of some folders, and of up to `limit` folders in all below them. The nearest come first. */
+const listSources = (roots: readonly string[], limit: number): readonly string[] => {
+  const folders = [...new Set(roots)]
+  const files: string[] = []
+  // The loop also visits the folders that it adds. A folder that cannot be read has no sources.
+  for (const folder of folders)
+    catchMessages(() => {
+      for (const entry of readdirSync(folder, { withFileTypes: true })) {
+        const path = join(folder, entry.name)
+        const isNew = !SKIPPED_FOLDERS.test(entry.name) && !folders.includes(path)
+        if (entry.isDirectory() && isNew && folders.length < limit) folders.push(path)
+        else if (SOURCE_FILE.test(entry.name) && statSync(path).isFile()) files.push(path)
+      }
+    })
+  return files
+}
+
+/** Whether a text may import a file from another folder, in any language: it has the names of the file and of its folder. */
+const mayImport = (bytes: Buffer, file: string): boolean => {
+  const name = basename(file, extname(file))
+  const isEntry = ['index', '__init__'].includes(name)
+  return bytes.includes(basename(dirname(file))) && (isEntry || bytes.includes(name))
+}
+
+/** Reads the program's file, the files of the same language beside it, and those that any of them may import. */
+const readSources = ({ program, folders, project }: ProgramSources): readonly Buffer[] => {
+  const file = program && realpathSync(program)
+  if (file !== undefined && !SOURCE_FILE.test(file)) return [readFileSync(file)]
+  const near = file === undefined ? folders : [dirname(file)]
+  const isOfLanguage = (other: string): boolean =>
+    file === undefined || extname(other).slice(-2) === extname(file).slice(-2)
+  const all = listSources([...near, project], MAX_LISTED_FOLDERS).filter(isOfLanguage)
+  const isBeside = (other: string): boolean =>
+    near.includes(dirname(other)) && (file === undefined || extname(other) === extname(file))
+  const found = new Set([...(file === undefined ? [] : [file]), ...all.filter(isBeside)])
+  const contents: Buffer[] = []
+  for (const source of found) {
+    if (contents.length === MAX_SEARCHED_FILES) break
+    const bytes = readFileSync(source)
+    contents.push(bytes)
+    const isNamedSibling = (other: string): boolean =>
+      dirname(other) === dirname(source) && bytes.includes(basename(other, extname(other)))
+    for (const other of all) if (isNamedSibling(other) || mayImport(bytes, other)) found.add(other)
+  }
+  return contents
+}

@@ -1,0 +1,60 @@
+/* Paths, and what programs see of files. */
+#pragma once
+#include "supervisor.h"
+#include <limits.h>
+
+/* What a call does with a name. */
+typedef enum {
+  OPENS = 1,
+  ADDS = 2,       /* a missing name */
+  CREATES = 4,    /* a file for that name */
+  REMOVES = 8,    /* or replaces an existing name */
+  TRUNCATES = 16, /* an existing file */
+} Effect;
+
+typedef struct {
+  int index;  /* of the argument */
+  bool is_at; /* whether the argument before it is the descriptor of a folder */
+  Effect effect;
+} NameArgument;
+
+/* paths.c */
+bool find_path(int fd, char path[PATH_MAX]);
+int reopen(int fd, int flags);
+int open_in_root(int root, const char *path, int flags, mode_t mode);
+int read_open_flags(const Thread *thread);
+size_t list_names(const Thread *thread, NameArgument names[2]);
+int open_name(const Thread *thread, NameArgument name, int flags);
+int open_parent(const Thread *thread, NameArgument name, char last[NAME_MAX + 1]);
+
+/* files.c */
+Handler handle_stat, handle_utime, handle_fallocate, handle_sync;
+ino_t find_shown_inode(dev_t device, ino_t inode);
+void note_new_device(dev_t device);
+void note_file_write(const struct stat *file);
+void note_new_file(const struct stat *file, long wall_time);
+void note_owner(const Thread *thread, const struct stat *file, uid_t user, gid_t group);
+long draw_sync_time(uint64_t random);
+
+/* listing.c */
+Handler handle_getdents;
+
+/* stamps.c */
+void stamp_files(const Thread *thread);
+void finish_creation(void);
+
+/* fifos.c */
+Handler handle_open, handle_mknod;
+void leave_fifo(Thread *thread);
+
+/* splice.c */
+Handler handle_splice;
+
+/* requests.c */
+Handler handle_io_setup, handle_io_destroy, handle_io_submit, handle_io_getevents, handle_io_cancel;
+long complete_requests(void);
+void remove_request_queues(const Process *process);
+
+/* procfs.c */
+bool is_in_proc(int fd);
+bool read_proc_file(Thread *thread, int copy);
