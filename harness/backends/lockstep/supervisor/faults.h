@@ -21,7 +21,7 @@ typedef struct DataFile {
 
   /* The meaning of these is up to each pass over the changes. */
   bool is_marked;
-  long size, last_kept, first_lost;
+  long size, last_kept, first_lost, torn;
   uint64_t seed;
 } DataFile;
 

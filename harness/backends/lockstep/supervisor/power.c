@@ -33,12 +33,24 @@ static void keep_some_metadata(Unsynced *log, uint64_t *random) {
   drop_durable_changes(log);
 }
 
+/* How a file was being written back. A log that is torn at its end is the most common damage. */
+typedef enum { ANY_ORDER, START_IN_ORDER, IN_ORDER } Order;
+
+/* Draws a boundary between two sectors of a write. Returns its start if it has only one. */
+static long draw_tear(const Change *write) {
+  long first = write->offset / SECTOR + 1, last = (write->offset + write->length - 1) / SECTOR;
+  uint64_t state = write->file->seed;
+  return first > last ? write->offset
+                      : (first + (long)(next_random(&state) % (last - first + 1))) * SECTOR;
+}
+
 /* Whether the part of a write at this offset has reached the disk. */
 static bool survives(Failure failure, const Change *write, long offset) {
   const DataFile *file = write->file;
   if (!failure.unit || write->number > file->first_lost) return false;
-  /* The kernel often writes a file back from its start, so a long file may lose only its end. */
-  if (file->seed % 2 && write->number <= file->last_kept) return true;
+  Order order = file->seed % 3;
+  if (order != ANY_ORDER && write->number <= file->last_kept) return true;
+  if (order == IN_ORDER) return write->number == file->torn && offset < draw_tear(write);
   uint64_t state = file->seed + offset / failure.unit, fate = next_random(&state);
   if (fate % 3 < 2) return fate % 3;
   long span = failure.last_number - failure.first_number + 1;
@@ -58,9 +70,9 @@ static void put_back(int fd, const Change *change, long start, long end) {
 /* Returns whether any of it was lost. */
 static bool undo_write(const Unsynced *log, Failure failure, int fd, const Change *write) {
   DataFile *file = write->file;
-  long unit = failure.unit ?: PAGE, end = write->offset + write->length, first_lost = end;
+  long end = write->offset + write->length, first_lost = end;
   for (long start = write->offset, stop; start < end; start = stop) {
-    stop = earlier(end, (start / unit + 1) * unit);
+    stop = earlier(end, (start / SECTOR + 1) * SECTOR);
     if (survives(failure, write, start)) continue;
     put_back(fd, write, start, stop);
     if (stop > write->old_size) first_lost = earlier(first_lost, start);
@@ -108,6 +120,8 @@ static Loss undo_changes(Unsynced *log, Failure failure) {
     const Change *change = &log->changes[i];
     if (change->file) change->file->is_marked = true;
     if (change->kind == RESIZE) change->file->first_lost = change->number;
+    if (change->kind == WRITE && change->number > change->file->last_kept)
+      change->file->torn = change->number;
   }
   Loss loss = {0};
   FOR_EACH(DataFile, file, log->files)
