@@ -13,6 +13,7 @@ import { messageOf, UsageError } from '../../../base/errors.ts'
 import { findOwnModule } from '../../../judge/user-file.ts'
 import type { SystemSource } from '../../backend.ts'
 import { ensureCacheEntry, type WaitOptions } from './cache.ts'
+import { implicitGlobals } from './implicit-globals.ts'
 
 const root = join(import.meta.dirname, '../../../..')
 const entry = join(import.meta.dirname, 'guest-entry.js')
@@ -104,7 +105,7 @@ const bundleGuest = async (text: string) => {
       platform: 'node',
       // These modules stay out of the bundle, because they are optional or the guest never loads them.
       external: ['rolldown', 'cpu-features', 'pg-native', /\.node$/],
-      plugins: [importedWorkloads, plugin],
+      plugins: [importedWorkloads, implicitGlobals, plugin],
       transform: { define: { __dirname: "'/schism'" } },
       logLevel: 'silent',
     })
