@@ -4,6 +4,7 @@ import { deployments } from './deployments.ts'
 import { listDiscoveryChecks } from './discoveries.ts'
 import { listKnownBugChecks } from './known-bugs.ts'
 import { KNOWN_FAILURES } from './known-failures.ts'
+import { otherSuites } from './other-suites.ts'
 import type { Part } from './part.ts'
 import { plantedBugs } from './planted-bugs.ts'
 import { listSystemSources } from './sources.ts'
@@ -26,6 +27,7 @@ export const listParts = async (): Promise<readonly Part[]> =>
   [
     ...(await listSystemParts()),
     deployments,
+    otherSuites,
     plantedBugs('planted-bugs'),
     plantedBugs('blind-bugs'),
   ].map((part) => ({
