@@ -21,6 +21,7 @@ import {
   toOptionName,
 } from '../results/run-parameters.ts'
 import { describeAcceptance } from './acceptance/describe.ts'
+import { describeDifferences } from './differences.ts'
 import { generatePlanTypes } from './fault-plans.ts'
 import { generateCommandsPage, generateJsonPage, generateJsonSchema } from './json-docs.ts'
 import { describeKnownBugs } from './known-bugs.ts'
@@ -175,6 +176,7 @@ const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<str
   'guides/ci.md': describeParameters,
   'reference/promises.md': describePromises,
   'reference/rules.md': describeRules,
+  'reference/differences.md': describeDifferences,
   'reference/faults.md': describeFaults,
   'guides/schedules.md': describeTemplates,
   'reference/reference-systems.md': describeReferenceSystems,
