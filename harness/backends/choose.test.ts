@@ -103,9 +103,9 @@ const partitionAfter = (when: object) =>
 
 test.each<readonly [Demand, BackendName, string]>([
   [
-    { target: named('garage'), faults: ['loss'] },
+    { target: named('garage'), faults: ['corrupt'] },
     'lockstep',
-    'cannot inject the fault loss into garage; use --backend docker',
+    'cannot inject the fault corrupt into garage; use --backend docker',
   ],
   [
     { target: named('etcd'), faults: ['crash-at-call'] },
@@ -113,16 +113,16 @@ test.each<readonly [Demand, BackendName, string]>([
     'cannot inject the fault crash-at-call into etcd; use --backend lockstep',
   ],
   [
-    { target: named('mongodb'), faults: ['crash-at-call'] },
+    { target: named('mysql-group'), faults: ['crash-at-call'] },
     'docker',
-    'cannot inject the fault crash-at-call into mongodb',
+    'cannot inject the fault crash-at-call into mysql-group',
   ],
   [
     { target: named('raft'), schedule: partitionAfter({ on: 'send' }) },
     'docker',
     'cannot trigger a fault on messages of raft; use --backend sim',
   ],
-  [{ target: named('mongodb') }, 'lockstep', 'cannot run mongodb; use --backend docker'],
+  [{ target: named('mysql-group') }, 'lockstep', 'cannot run mysql-group; use --backend docker'],
   [
     { target: own.readOnly },
     'lockstep',

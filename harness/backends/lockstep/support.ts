@@ -14,10 +14,16 @@ import { listPlaceholderSpecs } from '../shared/placeholder-specs.ts'
 export const LOCKSTEP_SYSTEMS: readonly string[] = [
   'bullmq',
   'bullmq-postgres',
+  'bullmq-sentinel',
+  'consul',
   'dbos',
   'etcd',
+  'galera',
   'garage',
   'graphile-worker',
+  'mariadb',
+  'minio',
+  'mongodb',
   'nats',
   'node-redlock',
   'openworkflow',
@@ -27,8 +33,11 @@ export const LOCKSTEP_SYSTEMS: readonly string[] = [
   'redis-cluster',
   'redis-semaphore',
   'redis-sentinel',
+  'redlock',
   'seaweedfs',
+  'tarantool',
   'valkey',
+  'valkey-cluster',
   'zookeeper',
 ]
 

@@ -218,8 +218,8 @@ describe('an invalid configuration', () => {
       /^runs\.0: --backend sim: cannot simulate etcd, only .*; use --backend docker$/,
     ],
     [
-      { backend: 'lockstep', runs: [{ system: 'mongodb' }] },
-      'runs.0: --backend lockstep: cannot run mongodb; use --backend docker',
+      { backend: 'lockstep', runs: [{ system: 'mysql-group' }] },
+      'runs.0: --backend lockstep: cannot run mysql-group; use --backend docker',
     ],
     [{ runs: [{ system: './nowhere.ts' }] }, /runs\.0: .*nowhere\.ts: no such file/],
     [{ runs: [run], findings: 'nowhere' }, 'findings: nowhere: no such folder'],

@@ -18,7 +18,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 interface Scenario {
   /** The nodes that are killed for a second. */
-  readonly targets: string
+  readonly targets: string | readonly string[]
   readonly options: string
 }
 
@@ -30,8 +30,12 @@ const scenarios: Readonly<Record<string, Partial<Scenario>>> = {
     options: '-o cancels=0 -o promotions=0 -o delayed=0 -o throwing=0',
   },
   etcd: { options: '--nodes 3' },
+  // A node that has just restarted answers with stale objects, in containers too.
+  minio: { targets: ['m3'], options: '--placement together' },
   // A cancelled job may run.
   'pg-boss': { options: '-o cancels=0' },
+  // In containers, an add that had failed was seen to come back after a kill of all nodes.
+  tarantool: { targets: ['t3'] },
 }
 
 interface Event {
@@ -77,15 +81,8 @@ const readRun = ({ seed, all, exitCode, run }: Awaited<ReturnType<typeof startTe
   return { seed, history: read('history.jsonl'), logs, stats }
 }
 
-/**
- * Go's garbage collector can spin until another thread ends its sweep. Such a run has no verdict, and a hunt drops it. So the
- * next seed gets one try.
- */
-const runOnVirtualTime = async (system: string, seed: number) => {
-  const first = await startTest(system, 'lockstep', seed)
-  const hasSpun = first.exitCode === 2 && first.all.includes('without a system call')
-  return readRun(hasSpun ? await startTest(system, 'lockstep', seed + 1) : first)
-}
+const runOnVirtualTime = async (system: string, seed: number) =>
+  readRun(await startTest(system, 'lockstep', seed))
 
 /** The latencies of all successful operations in ms, in ascending order. */
 const listLatencies = (history: string): readonly number[] => {
