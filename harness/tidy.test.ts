@@ -375,7 +375,11 @@ describe('access to the outside world', () => {
 
   test('only platform.ts uses process groups and signals, which Windows lacks', () => {
     // The supervisor runs only on Linux.
-    const homes = ['harness/base/platform.ts', 'harness/backends/lockstep/supervisor.ts']
+    const homes = [
+      'harness/base/platform.ts',
+      'harness/backends/lockstep/supervisor.ts',
+      'harness/backends/lockstep/supervisor-process.ts',
+    ]
     only(/\bdetached: |\bprocess\.kill\((?!.*, 0\))|\bconstants\.signals/, homes)
   })
 

@@ -3,11 +3,7 @@ import { getSystemErrorName } from 'node:util'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { DiskAnswer, Disks, PowerLoss } from '../../plugin/capabilities/disks.ts'
 import type { Random } from '../../plugin/random.ts'
-import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
-
-/** What a sync promises, in the order of `supervisor/faults.h`. */
-const RULES = ['ext4', 'posix'] as const
-export type DiskRules = (typeof RULES)[number]
+import { DISK_RULES, findNodeIndex, type SupervisedNodes } from './nodes.ts'
 
 const PROBE_BYTES = 4096
 /** The rate that a disk without a limit reports. */
@@ -37,7 +33,7 @@ export class LockstepDisks implements Disks {
     private readonly random: Random,
   ) {
     this.errors = nodes.names.map(() => new Set())
-    const rules = RULES.indexOf(nodes.diskRules)
+    const rules = DISK_RULES.indexOf(nodes.diskRules)
     for (const [index, name] of nodes.names.entries())
       nodes.supervisor.send('add_disk', { node: index, folder: locateData(name), rules })
   }

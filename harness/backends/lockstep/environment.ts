@@ -14,7 +14,7 @@ import type { RunControls } from '../controls.ts'
 import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
 import { Differences } from './differences.ts'
-import type { DiskRules } from './disks.ts'
+import type { DiskRules } from './nodes.ts'
 import { Supervisor } from './supervisor.ts'
 
 /** The virtual time that a run may take beyond its time limit, to start and to recover. */

@@ -2,8 +2,11 @@
 import type { Clock } from '../../base/clock.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
-import type { DiskRules } from './disks.ts'
 import type { Supervisor } from './supervisor.ts'
+
+/** What a sync promises, in the order of `supervisor/faults.h`. */
+export const DISK_RULES = ['ext4', 'posix'] as const
+export type DiskRules = (typeof DISK_RULES)[number]
 
 export interface SupervisedNodes {
   readonly supervisor: Supervisor

@@ -85,7 +85,7 @@ test("a hunt deletes the data of a user's system only if the user allows it", ()
 
 test('the first runs try each fault once', () => {
   const guide = new CoverageGuide(onVirtualTime, catalog)
-  const runs = seeds.slice(0, 18).map((seed) => guide.planNext(seed))
+  const runs = seeds.slice(0, 21).map((seed) => guide.planNext(seed))
   const all = possibleFaults(onVirtualTime, etcd, catalog)
   const surveys = runs.filter((_, nth) => nth % 3 === 0)
   const episodes = surveys.flatMap(({ schedule }) => schedule.episodes).slice(0, all.length)
