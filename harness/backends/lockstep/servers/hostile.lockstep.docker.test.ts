@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
 import { loadPlugIns } from '../../../base/catalog.ts'
@@ -29,7 +29,9 @@ const planEveryFault = async () => {
   const repeated = faults.flatMap((one) => Array(one[0] === 'lose-unsynced' ? 6 : 1).fill(one))
   return (repeated as typeof faults).map(([name, fault], index) => {
     const plan = fault.plan(buildTopology(system as never, 2), random(index), 0)
-    return { at: 0.5 + index, for: 0.3, fault: name, plan }
+    // Some faults refuse to hit half of the nodes unless they are forced.
+    const forced = fault.schema.safeParse({ ...(plan as object), force: true })
+    return { at: 0.5 + index, for: 0.3, fault: name, plan: forced.data ?? plan }
   })
 }
 
@@ -67,7 +69,7 @@ test.each(['ext4', 'posix'])(
     const { all } = await execa(
       'node',
       [
-        pathInPackage('bin/schism.mjs'),
+        resolve(pathInPackage('bin/schism.mjs')),
         'test',
         join(import.meta.dirname, '../testing/hostile-system.ts'),
         ...`--backend lockstep --plan plan.json --lenient-faults --rate 2 --seed 1 --disk-rules ${rules}`.split(
@@ -79,6 +81,7 @@ test.each(['ext4', 'posix'])(
       { cwd: folder, all: true, reject: false },
     )
     expect(readHost()).toEqual(before)
+    expect(all).toContain('cluster ready')
     const history = readFileSync(join(folder, 'runs/latest/history.jsonl'), 'utf8')
     const injected = [...history.matchAll(/^.*"phase":"injected".*$/gm)].map(
       ([line]) => JSON.parse(line).f,

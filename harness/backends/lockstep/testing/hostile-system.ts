@@ -5,12 +5,12 @@ const elements: unknown[] = []
 
 export default defineSystem({
   summary: 'a node that attacks the host',
-  image: { packages: [] },
+  image: { packages: ['perl-base'] },
   version: '1',
   sizes: { default: 2, allowed: [2] },
   options: {
-    attack: { type: 'text', summary: 'the Perl program', default: '' },
-    folder: { type: 'text', summary: 'the folder with the markers', default: '' },
+    attack: { type: 'text', summary: 'the Perl program', default: 'sleep' },
+    folder: { type: 'text', summary: 'the folder with the markers', default: '/missing' },
     pid: { type: 'integer', summary: 'the marker process', default: 0, min: 0, max: 2 ** 31 },
   },
   members: () => ['n1', 'n2'].map((name) => ({ name, role: 'server', serves: true })),
@@ -27,6 +27,7 @@ export default defineSystem({
       'sleep',
     ],
     dataFolder: '/data',
+    settings: { init: true },
   }),
   ready: async () => {},
   clients: {
