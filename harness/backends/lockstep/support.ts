@@ -30,6 +30,7 @@ export const LOCKSTEP_SYSTEMS: readonly string[] = [
   'pg-boss',
   'postgres',
   'proper-lockfile',
+  'rabbitmq',
   'redis-cluster',
   'redis-semaphore',
   'redis-sentinel',
