@@ -24,7 +24,7 @@ export default defineLinkFault({
   schema: z.strictObject({
     links: linksSchema,
     /** The limit per link, in kbit/s. */
-    kbitS: z.int().min(128).max(20_000),
+    kbitS: z.int().min(128).max(20_000).default(1000),
   }),
   evidence: 'throughput of large echo requests, over the limited links and over others',
   plan: (topology, random, nth) => ({

@@ -16,7 +16,7 @@ import {
 export default defineLinkFault({
   kind: 'corrupt',
   summary: 'corrupts network packets (one wrong bit)',
-  schema: z.strictObject({ links: linksSchema, percent: z.number().min(1).max(100) }),
+  schema: z.strictObject({ links: linksSchema, percent: z.number().min(1).max(100).default(10) }),
   evidence: 'the kernel’s count of wrong checksums, and unanswered echo requests',
   plan: (topology, random, nth) => ({
     links: planLinks(topology, random, nth),

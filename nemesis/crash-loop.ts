@@ -24,7 +24,7 @@ export default defineNodeFault({
   schema: z.strictObject({
     targets,
     /** The time between two kills. */
-    periodMs: z.number().int().min(100).max(60_000),
+    periodMs: z.number().int().min(100).max(60_000).default(1000),
   }),
   needs: ['processes'],
   acts: 'node',

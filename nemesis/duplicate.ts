@@ -6,7 +6,7 @@ import { compareRoundTrips, isPlausibleCount, type RoundTrip } from './shared/ro
 export default defineLinkFault({
   kind: 'duplicate',
   summary: 'duplicates network packets',
-  schema: z.strictObject({ links: linksSchema, percent: z.number().min(1).max(100) }),
+  schema: z.strictObject({ links: linksSchema, percent: z.number().min(1).max(100).default(20) }),
   evidence: 'the kernel’s count of duplicates, and echo requests that are answered twice',
   plan: (topology, random, nth) => ({
     links: planLinks(topology, random, nth),

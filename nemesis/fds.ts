@@ -11,7 +11,7 @@ export default defineNodeFault({
   schema: z.strictObject({
     targets,
     /** How many additional files each process may open. */
-    spare: z.number().int().min(0).max(100_000),
+    spare: z.number().int().min(0).max(100_000).default(0),
   }),
   needs: ['fds', 'processes'],
   harm: 'may-end-targets',

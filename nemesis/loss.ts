@@ -17,7 +17,7 @@ export default defineLinkFault({
   summary: 'drops network packets, single ones or in bursts',
   schema: z.strictObject({
     links: linksSchema,
-    percent: z.number().min(0.01).max(100),
+    percent: z.number().min(0.01).max(100).default(20),
     /** The number of consecutive packets in each loss. By default, packets are dropped independently. */
     burst: z.int().min(2).max(1000).exactOptional(),
   }),

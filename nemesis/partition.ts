@@ -8,6 +8,7 @@
  * Helpers count as nodes, so an isolated worker also loses its database. A plan may name a role or a service wherever it can
  * name a node.
  */
+
 import { z } from 'zod'
 import {
   CLIENTS,
@@ -27,6 +28,7 @@ import {
   unknownEndpoints,
   unknownTargets,
 } from '../harness/index.ts'
+import { splitAtHelper } from './shared/links.ts'
 import { listNodeNames } from './shared/nodes.ts'
 import { measureRoundTrips } from './shared/round-trips.ts'
 
@@ -77,6 +79,16 @@ export default defineFault<PartitionPlan, InstalledPartition, 'partition'>({
     'targets' in plan
       ? unknownTargets(plan.targets, topology)
       : unknownEndpoints(listNames(plan), topology),
+  planAt: (place, topology): PartitionPlan => {
+    if ('name' in place) {
+      const sides = splitAtHelper(place.name, topology)
+      return sides ? { shape: 'halves', ...sides } : { shape: 'isolate', targets: place.targets }
+    }
+    const { from, to, isOneWay } = place
+    if (!isOneWay && [from, to].includes(CLIENTS))
+      return { shape: 'clients', targets: [from === CLIENTS ? to : from] }
+    return { shape: 'link', from, to, way: isOneWay ? 'one' : 'both' }
+  },
   refuses: (plan, topology) => {
     if (plan.shape === 'link' && plan.from === plan.to) return 'no link leads from a node to itself'
     return listEndpoints(topology).length === 1 && plan.shape !== 'clients'

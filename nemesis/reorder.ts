@@ -16,9 +16,9 @@ export default defineLinkFault({
   summary: 'reorders network packets',
   schema: z.strictObject({
     links: linksSchema,
-    percent: z.number().min(1).max(99),
+    percent: z.number().min(1).max(99).default(25),
     /** How long the selected packets are delayed. */
-    gapMs: z.number().min(10).max(10_000),
+    gapMs: z.number().min(10).max(10_000).default(50),
   }),
   evidence: 'replies to echo requests overtake each other on the affected links only',
   plan: (topology, random, nth) => ({

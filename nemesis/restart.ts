@@ -21,9 +21,9 @@ export default defineNodeFault({
   summary: 'restarts nodes one after the other, or all at once',
   schema: z.strictObject({
     targets,
-    order: z.enum(['rolling', 'together']),
+    order: z.enum(['rolling', 'together']).default('rolling'),
     /** `stop`: SIGTERM, and SIGKILL after the grace period; `kill`: SIGKILL. */
-    by: z.enum(['stop', 'kill']),
+    by: z.enum(['stop', 'kill']).default('stop'),
   }),
   needs: ['processes'],
   acts: 'node',

@@ -14,10 +14,10 @@ export default defineLinkFault({
     .strictObject({
       links: linksSchema,
       /** The delay in each direction. */
-      ms: z.number().min(5).max(60_000),
+      ms: z.number().min(5).max(60_000).default(100),
       /** How much the delay varies: half the range of a uniform distribution, or the standard deviation of the others. */
-      jitterMs: z.number().min(0),
-      distribution: z.enum(['uniform', 'normal', 'pareto']),
+      jitterMs: z.number().min(0).default(0),
+      distribution: z.enum(['uniform', 'normal', 'pareto']).default('uniform'),
     })
     .refine(({ ms, jitterMs }) => jitterMs <= ms, {
       path: ['jitterMs'],

@@ -23,7 +23,7 @@ export default defineNodeFault({
   schema: z.strictObject({
     targets,
     /** How long a node has to exit before it is killed. */
-    graceMs: z.number().int().min(0).max(60_000),
+    graceMs: z.number().int().min(0).max(60_000).default(10_000),
   }),
   needs: ['processes'],
   acts: 'node',

@@ -70,7 +70,7 @@ export const runParameters = {
   faults: {
     type: 'text',
     summary:
-      'faults to inject, or your files with faults, separated by commas; none for a quiet run',
+      'faults to inject, separated by commas: names, short forms such as slow:api-db:100ms, or your files; none for a quiet run',
     alias: 'f',
     usually: 'none',
   },

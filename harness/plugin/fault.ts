@@ -13,6 +13,12 @@ export interface Injection<D extends Json = Json> {
   readonly done: D
 }
 
+/** Where the short form of a fault aims: at a node, a service or a word such as `one`; or at the link between two of them. */
+export type FaultPlace =
+  /** `targets` is the same as `name`, as the plan of a fault writes it. */
+  | { readonly name: string; readonly targets: string | readonly string[] }
+  | { readonly from: string; readonly to: string; readonly isOneWay: boolean }
+
 /**
  * A fault. `P` is its plan: plain JSON, generated from the seed before the run, recorded and replayable. `D`
  * describes what an injection actually did.
@@ -61,6 +67,8 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * plans according to bug studies (isolate one node, isolate the leader) come first.
    */
   plan(topology: Topology, random: Random, nth: number): P
+  /** The fields of a plan for the place in a short form, such as `slow:api-db`. Default: `{ targets }`, and links are refused. */
+  planAt?(place: FaultPlace, topology: Topology): Readonly<Record<string, Json>>
   /** The maximum number of injections per run. Default: no limit. */
   maxEpisodes?(topology: Topology): number
   /** The timeout for injecting and for healing, ms. Default: one or two minutes. */

@@ -35,6 +35,7 @@ import type { RunRequest } from './request.ts'
 import { checkSchedule, formatFirstIssue } from './schedule/check.ts'
 import { generateSchedule } from './schedule/generate.ts'
 import { readSchedule } from './schedule/read.ts'
+import { applyShortForm, toFaultName } from './schedule/short-form.ts'
 import { expandTemplate } from './schedule/template.ts'
 import { buildTopology } from './schedule/topology.ts'
 import { hideOptions } from './secret-options.ts'
@@ -205,15 +206,11 @@ const makeSchedule = (
       random: chance,
     })
   const faults = new Map(
-    request.faults.map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const),
+    request.faults.map((text) => [text, applyShortForm(text, catalog.faults, topology)] as const),
   )
-  return generateSchedule({
-    faults,
-    topology,
-    timeLimitS,
-    intervalS: request.faultIntervalS,
-    random: chance,
-  })
+  const intervalS = request.faultIntervalS
+  const { episodes } = generateSchedule({ faults, topology, timeLimitS, intervalS, random: chance })
+  return { episodes: episodes.map((one) => ({ ...one, fault: toFaultName(one.fault) })) }
 }
 
 /** Gives a run its start time, and a readable id that is unique on this host and sorts by time. */

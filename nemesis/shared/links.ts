@@ -11,6 +11,7 @@ import {
   type Evidence,
   expandNames,
   type Fault,
+  type FaultPlace,
   type Json,
   type Link,
   listEndpoints,
@@ -51,6 +52,16 @@ export const linksSchema = z.union(
 )
 export type Links = z.infer<typeof linksSchema>
 
+/** Only links can name a helper. If this is one, returns its containers and all others. */
+export const splitAtHelper = (name: string, topology: Topology) => {
+  const { helpers = [] } = topology
+  const left = helpers
+    .filter((one) => [one.name, one.service].includes(name))
+    .map((one) => one.name)
+  const all = listEndpoints(topology).map((one) => one.name)
+  return left.length === 0 ? undefined : { left, right: all.filter((one) => !left.includes(one)) }
+}
+
 /** Validation shared by all plans that name links. */
 export const sharedLinkFaultFields = {
   unknownNodes({ links }: { readonly links: Links }, topology: Topology): readonly string[] {
@@ -68,6 +79,20 @@ export const sharedLinkFaultFields = {
         : undefined
     const loop = links.find(({ from, to }) => from === to)
     return loop && `no link leads from ${loop.from} to itself`
+  },
+  planAt(place: FaultPlace, topology: Topology): { readonly links: Links } {
+    if ('from' in place) {
+      const { from, to, isOneWay } = place
+      return { links: [{ from, to }, ...(isOneWay ? [] : [{ from: to, to: from }])] }
+    }
+    const sides = splitAtHelper(place.name, topology)
+    if (sides === undefined) return { links: { of: place.targets } }
+    const both = (from: string) =>
+      sides.right.flatMap((to) => [
+        { from, to },
+        { from: to, to: from },
+      ])
+    return { links: sides.left.flatMap(both) }
   },
   acts: 'links',
   replaces: true,

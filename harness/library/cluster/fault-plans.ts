@@ -6,7 +6,7 @@ export interface FaultPlans {
   /** Limits the bandwidth between nodes. */
   readonly bandwidth: {
     readonly links: Links
-    readonly kbitS: number
+    readonly kbitS?: number
   }
   /** Flips bits in data files. */
   readonly bitflip: {
@@ -52,7 +52,7 @@ export interface FaultPlans {
   /** Corrupts network packets (one wrong bit). */
   readonly corrupt: {
     readonly links: Links
-    readonly percent: number
+    readonly percent?: number
   }
   /** Limits the CPU time of nodes. */
   readonly cpu:
@@ -74,7 +74,7 @@ export interface FaultPlans {
   /** Kills and restarts nodes repeatedly. */
   readonly 'crash-loop': {
     readonly targets: Targets
-    readonly periodMs: number
+    readonly periodMs?: number
   }
   /** Makes every disk access fail with an I/O error (EIO). */
   readonly 'disk-error': {
@@ -101,12 +101,12 @@ export interface FaultPlans {
   /** Duplicates network packets. */
   readonly duplicate: {
     readonly links: Links
-    readonly percent: number
+    readonly percent?: number
   }
   /** Limits the number of open files. */
   readonly fds: {
     readonly targets: Targets
-    readonly spare: number
+    readonly spare?: number
   }
   /** Adds nodes to the running cluster, then removes them. */
   readonly grow: {
@@ -130,7 +130,7 @@ export interface FaultPlans {
   /** Drops network packets, single ones or in bursts. */
   readonly loss: {
     readonly links: Links
-    readonly percent: number
+    readonly percent?: number
     readonly burst?: number
   }
   /** Limits the memory of nodes, or makes the kernel kill them (OOM). */
@@ -200,8 +200,8 @@ export interface FaultPlans {
   /** Reorders network packets. */
   readonly reorder: {
     readonly links: Links
-    readonly percent: number
-    readonly gapMs: number
+    readonly percent?: number
+    readonly gapMs?: number
   }
   /** Replaces nodes with new, empty ones. */
   readonly replace: {
@@ -215,8 +215,8 @@ export interface FaultPlans {
   /** Restarts nodes one after the other, or all at once. */
   readonly restart: {
     readonly targets: Targets
-    readonly order: 'rolling' | 'together'
-    readonly by: 'stop' | 'kill'
+    readonly order?: 'rolling' | 'together'
+    readonly by?: 'stop' | 'kill'
   }
   /** Requests conflicting membership changes from several nodes at the same time. */
   readonly 'rival-changes': {
@@ -234,9 +234,9 @@ export interface FaultPlans {
   /** Delays network packets, with jitter. */
   readonly slow: {
     readonly links: Links
-    readonly ms: number
-    readonly jitterMs: number
-    readonly distribution: 'uniform' | 'normal' | 'pareto'
+    readonly ms?: number
+    readonly jitterMs?: number
+    readonly distribution?: 'uniform' | 'normal' | 'pareto'
   }
   /** Restores the data of nodes from an older snapshot. */
   readonly 'snapshot-restore': {
@@ -247,7 +247,7 @@ export interface FaultPlans {
   /** Stops processes gracefully (SIGTERM) and restarts them. */
   readonly stop: {
     readonly targets: Targets
-    readonly graceMs: number
+    readonly graceMs?: number
   }
   /** Truncates data files. */
   readonly truncate: {

@@ -1,8 +1,8 @@
 /** Injects and heals faults on request from the user's code, with the same `EpisodeRunner` that runs scheduled faults. */
+
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { PlannedFault } from '../../backends/docker/attached-limits.ts'
-import { requirePlugIn } from '../../base/catalog.ts'
 import { realClock } from '../../base/clock.ts'
 import { EnvironmentError, FaultWithoutEffect, messageOf, UsageError } from '../../base/errors.ts'
 import { succeeds } from '../../base/promises.ts'
@@ -11,6 +11,7 @@ import { Recorder } from '../../base/recorder.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import { checkPlan } from '../../run/schedule/check.ts'
 import { type ActiveEpisode, EpisodeRunner, healAll } from '../../run/schedule/performer.ts'
+import { applyShortForm, isShortForm, toFaultName } from '../../run/schedule/short-form.ts'
 import type { InjectionResult } from './messages.ts'
 import type { OpenCluster } from './open.ts'
 import type { HealEvidence } from './types.ts'
@@ -42,10 +43,15 @@ export class ManualFaults {
     })
   }
 
-  async inject(name: string, given: Json): Promise<InjectionResult> {
+  async inject(text: string, given: Json): Promise<InjectionResult> {
     const { cluster, active } = this
-    const fault = requirePlugIn('fault', cluster.faults, name)
-    const plan = checkPlan(name, { fault: name, plan: given }, cluster)
+    const name = toFaultName(text)
+    const fault = applyShortForm(text, cluster.faults, cluster.topology)
+    if (isShortForm(text) && given != null)
+      throw new UsageError(`${text}: expected either a short form or a plan, found both`)
+    const chance = random(cluster.seed).fork(`plan ${this.episodes.length}`)
+    const wanted = isShortForm(text) ? fault.plan(cluster.topology, chance, 0) : given
+    const plan = checkPlan(name, { fault: name, plan: wanted }, cluster)
     const needs = [...fault.needs, ...(fault.needsFor?.(plan) ?? [])]
     const planned = { ...fault, name, needs }
     await cluster.refresh()

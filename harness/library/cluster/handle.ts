@@ -47,12 +47,12 @@ export class ClusterHandle implements TestCluster {
     return [...(await this.#connection.call('primaries'))]
   }
 
-  async inject(fault: string, plan: unknown): Promise<ActiveFault> {
+  async inject(fault: string, plan?: unknown): Promise<ActiveFault> {
     const connection = this.#connection
     const { episode, targets, evidence } = await connection.call('inject', fault, plan as Json)
     let healing: Promise<HealEvidence> | undefined
     const active: ActiveFault = {
-      fault,
+      fault: fault.split(':')[0]!,
       targets,
       evidence,
       heal: () => {

@@ -111,6 +111,8 @@ export interface TestCluster extends AsyncDisposable {
    * @throws FaultWithoutEffect if the fault failed or changed nothing; any partial effects are healed
    */
   inject<F extends FaultName>(fault: F, plan: FaultPlans[F]): Promise<ActiveFault>
+  /** Injects a fault by its short form, such as `slow:api-db:100ms`. What it leaves out is drawn from the seed. */
+  inject(fault: `${FaultName}:${string}`): Promise<ActiveFault>
   /** Heals all active faults. @throws EnvironmentError if one is still measurable */
   heal(): Promise<void>
   /**

@@ -23,6 +23,7 @@ import type { Topology } from '../../plugin/topology.ts'
 import { findClaim, findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
 import { planRun, SIMULATED_PROGRESS_MS } from '../../run/plan.ts'
 import { hasPossiblePlan } from '../../run/schedule/generate.ts'
+import { isShortForm } from '../../run/schedule/short-form.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { generateEventSchedule } from './event-schedules.ts'
 import { generateProgramSchedule, scaleProgramFaultDurations } from './program-schedules.ts'
@@ -94,9 +95,14 @@ const hasAll = (system: System, needs: readonly string[]): boolean =>
   !needs.some((need) => need === 'membership' || need === 'spare') ||
   system.membership !== undefined
 
-/** Whether the user has specified the schedule with a plan, a template or a fault interval, as for a single test. */
-export const hasOwnSchedule = ({ planFile, template, faultIntervalS }: Hunt): boolean =>
-  (planFile ?? template ?? faultIntervalS) !== undefined
+/** Whether the user has specified the schedule with a plan, a template, a fault interval or short forms, as for a single test. */
+export const hasOwnSchedule = ({
+  planFile,
+  template,
+  faultIntervalS,
+  faults = [],
+}: Hunt): boolean =>
+  (planFile ?? template ?? faultIntervalS) !== undefined || faults.some(isShortForm)
 
 /** Plans the run of a seed. @throws UsageError if the hunt is impossible */
 export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord => {
@@ -108,7 +114,7 @@ export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord =
   const quietS = hunt.quietTimeS ?? quietTime(hunt, options, workload, catalog)
   const timeLimitS = hunt.quietTimeS === undefined ? hunt.timeLimitS + quietS : hunt.timeLimitS
   const schedule = hasOwnSchedule(hunt)
-    ? { quietTimeS: quietS, faults: hunt.faultIntervalS ? (hunt.faults ?? faults) : [] }
+    ? { quietTimeS: quietS, faults: hunt.faults ?? (hunt.faultIntervalS ? faults : []) }
     : drawFaults({ ...hunt, timeLimitS: timeLimitS - quietS }, { nodes, faults, seed }, catalog)
   return planRun(
     {

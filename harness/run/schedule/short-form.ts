@@ -1,0 +1,112 @@
+/**
+ * The short form of a fault: `FAULT[:WHERE][:SETTING]…`, such as `slow:api-db:100ms`, `kill:worker` or `loss:percent=30`.
+ * `WHERE` is a target, a link `A-B`, or one direction of it, `A-to-B`. A setting without a name is the fault's main one.
+ */
+import type { Json } from '../../../checkers/shared/fault-events.ts'
+import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
+import { UsageError } from '../../base/errors.ts'
+import { random } from '../../base/random.ts'
+import { suggestion } from '../../base/suggestion.ts'
+import { CLIENTS } from '../../plugin/capabilities/traffic.ts'
+import type { Fault, FaultPlace } from '../../plugin/fault.ts'
+import type { Topology } from '../../plugin/topology.ts'
+import { checkPlan } from './check.ts'
+import { listEndpoints, unknownEndpoints } from './targets.ts'
+
+type Fields = Readonly<Record<string, Json>>
+
+export const toFaultName = (text: string): string => text.split(':')[0]!
+
+export const isShortForm = (text: string): boolean => text.includes(':')
+
+const QUANTITY = /^(-?[\d.]+)(ms|s|%)?$/
+
+const parseValue = (text: string): Json => {
+  const [, digits, unit] = QUANTITY.exec(text) ?? []
+  if (digits !== undefined) return Number(digits) * (unit === 's' ? 1000 : 1)
+  return text === 'true' || text
+}
+
+/** A bare quantity sets the first field that has its unit. */
+const findMainField = (text: string, example: Fields): string | undefined => {
+  const unit = QUANTITY.exec(text)![2]
+  const fits = (name: string): boolean =>
+    unit === '%' ? name === 'percent' : (unit !== undefined) === /^ms$|Ms$/.test(name)
+  return Object.keys(example).find(
+    (name) => name !== 'seed' && typeof example[name] === 'number' && fits(name),
+  )
+}
+
+/** Names may contain dashes, so every dash is tried as the middle of a link. */
+const parsePlace = (text: string, topology: Topology, place: string): FaultPlace => {
+  const isEnd = (name: string): boolean =>
+    name === CLIENTS || unknownEndpoints([name], topology).length === 0
+  const isNode = topology.members.some(({ name, service }) => name === text && service !== text)
+  if (isEnd(text) || !text.includes('-')) return { name: text, targets: isNode ? [text] : text }
+  const links = [...text.matchAll(/-(to-)?/g)].map(({ 0: middle, 1: isOneWay, index }) => ({
+    from: text.slice(0, index),
+    to: text.slice(index + middle.length),
+    isOneWay: isOneWay !== undefined,
+  }))
+  const link = links.find(({ from, to }) => isEnd(from) && isEnd(to))
+  if (link !== undefined) return link
+  const known = [...new Set(listEndpoints(topology).map(({ name, service = name }) => service))]
+  const wrong = links.flatMap(({ from, to }) => (isEnd(from) ? [to] : isEnd(to) ? [from] : []))
+  const name = wrong[0] ?? text
+  throw new UsageError(`${place}: unknown node or service "${name}"${suggestion(name, known)}`)
+}
+
+const describePlace = (fault: Fault, where: FaultPlace, topology: Topology, place: string) => {
+  if (fault.planAt !== undefined) return fault.planAt(where, topology)
+  if ('targets' in where) return { targets: where.targets }
+  throw new UsageError(`${place}: found a link, expected a node or a service`)
+}
+
+/**
+ * Returns a fault whose plans have the place and the settings of a short form. Settings that are left out have their defaults.
+ * A place that is left out, and settings without a default, are drawn as usual.
+ * @throws UsageError that begins with the short form
+ */
+export const applyShortForm = (
+  text: string,
+  faults: Catalog['faults'],
+  topology: Topology,
+): Fault => {
+  const [name = '', ...parts] = text.split(':')
+  const fault = requirePlugIn('fault', faults, name)
+  if (parts.length === 0) return fault
+  const place = `fault ${text}`
+  const example: Fields = Object(fault.plan(topology, random(0), 0))
+  const isPlace = !QUANTITY.test(parts[0]!) && !parts[0]!.includes('=')
+  const where =
+    isPlace && describePlace(fault, parsePlace(parts.shift()!, topology, place), topology, place)
+  const settings = parts.map((part) => {
+    const [, field = QUANTITY.test(part) ? findMainField(part, example) : undefined, value = ''] =
+      /^(?:(\w+)=)?(.*)$/s.exec(part)!
+    if (field !== undefined) return [field, parseValue(value)] as const
+    const known = Object.keys(example).filter((one) => !PLACE_FIELDS.includes(one))
+    const expected = known.length === 0 ? 'no setting' : `NAME=VALUE with ${known.join(' or ')}`
+    throw new UsageError(`${place}: found "${part}", expected ${expected}`)
+  })
+  const plan: Fault['plan'] = (...draws) => {
+    const drawn = Object.entries<Json>(Object(fault.plan(...draws)))
+    const isOfPlace = ([field]: readonly [string, Json]) => PLACE_FIELDS.includes(field)
+    const given = {
+      ...(where || Object.fromEntries(drawn.filter(isOfPlace))),
+      ...Object.fromEntries(settings),
+    }
+    const issues = fault.schema.safeParse(given).error?.issues ?? []
+    const isUnion = issues.some(({ code }) => code === 'invalid_union')
+    const missing = drawn.filter(
+      ([field]) => isUnion || issues.some(({ path }) => path[0] === field),
+    )
+    const whole = { ...Object.fromEntries(missing), ...given }
+    return checkPlan(place, { fault: name, plan: whole }, { faults, topology })
+  }
+  // Report a wrong form now, even if the schedule never uses it.
+  plan(topology, random(0), 0)
+  return { ...fault, plan }
+}
+
+/** The fields by which the plans of built-in faults say where they act. */
+const PLACE_FIELDS = ['targets', 'links', 'shape', 'from', 'to', 'way', 'left', 'right', 'middle']
