@@ -5,6 +5,7 @@
 
 import { getOwnValue } from '../../checkers/core/maps.ts'
 import { hasReason, isLimitOfBackend, type Reason } from '../outcome.ts'
+import { INVARIANT_PREFIX } from '../rules.ts'
 import type { VerdictRecord } from '../run.ts'
 import { describeTestSubject, neverStarted, type ReportInput } from './findings.ts'
 import { findRuleOf } from './rules.ts'
@@ -184,11 +185,15 @@ const describeValid = (findings: ReportInput): string => {
     ...(installed === 0 ? [] : [pluralize(installed, 'fault')]),
     ...(changes === 0 ? [] : [pluralize(changes, 'leader change')]),
   ]
-  const kept = passedCheckers(verdict).map((name) =>
+  const passed = passedCheckers(verdict)
+  const others = passed.filter((name) => !name.startsWith(INVARIANT_PREFIX))
+  const invariants = passed.length - others.length
+  const kept = others.map((name) =>
     run !== undefined && ISOLATION_CHECKERS.includes(name)
       ? `did not violate ${printableLine(run.claim.model, 60)}`
       : (getOwnValue(meanings, name) ?? `passed the ${printableLine(name, 60)} checker`),
   )
+  if (invariants > 0) kept.unshift(`kept ${pluralize(invariants, 'invariant')}`)
   return (
     `${printableLine(run?.system ?? verdict.input, 120)} ${formatList(kept) || 'was not judged by any checker'} over ` +
     pluralize(measures.operations, 'operation') +
@@ -212,4 +217,6 @@ const meanings: Readonly<Record<string, string>> = {
   transfers: 'had balances that match its transfers',
   'leader-agreement': 'agreed on a leader',
   progress: 'made progress',
+  actions: 'answered every kind of action',
+  antithesis: 'passed its test template',
 }

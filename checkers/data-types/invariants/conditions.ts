@@ -1,0 +1,147 @@
+/** Invariants that are a condition on the answer to a query: it holds always, or once the system has settled. */
+import type { Anomaly, Checker } from '../../core/checker.ts'
+import type { History, Operation } from '../../core/history/history.ts'
+import { NotInModel } from '../../core/model.ts'
+import { countedAs } from '../../core/rule.ts'
+import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
+import { formatTime, pluralize } from '../../shared/format.ts'
+import {
+  type ActionCall,
+  asInvariant,
+  explainNoAnswer,
+  findFailedAssertion,
+  listCallsSeenBy,
+  listOperations,
+  quoteValue,
+  toActionCall,
+} from './calls.ts'
+import { readFinalAnswers } from './settling.ts'
+
+/** What a condition knows beside the answer. */
+export interface CheckContext {
+  /** The input of the call, if the condition is about the results of an action. */
+  readonly input: unknown
+  /** All calls of actions that began before the answer came. A call that overlapped the query has the outcome `unknown`. */
+  readonly calls: readonly ActionCall[]
+}
+
+/** Returns why an answer is wrong, or undefined if it is right. @throws NotInModel if it cannot tell */
+export type Condition = (value: unknown, context: CheckContext) => string | undefined
+
+/** The invariant that a checker judges, and the test around it. */
+export interface InvariantContext {
+  readonly name: string
+  /** The names of all actions. */
+  readonly actions: readonly string[]
+  /** How long a wrong answer must stay the same at the end of a run before it is a violation, ms. */
+  readonly settleMs: number
+}
+
+export const judgeAnswer = (
+  condition: Condition,
+  query: Operation,
+  actions: readonly Operation[],
+): string | undefined => {
+  const { value } = query.completion!
+  return (
+    findFailedAssertion(value) ??
+    condition(value, {
+      input: query.invoke.value,
+      // Most conditions ignore the calls, and listing them for each query takes quadratic time.
+      get calls() {
+        return listCallsSeenBy(query, actions)
+      },
+    })
+  )
+}
+
+export const ANSWERS_AFTER_ACTION = countedAs('tested', 'an answer after an action had succeeded')
+
+/** Counts the answers that can show the effect of an action. */
+export const countAnswersAfterAction = (
+  answers: readonly Operation[],
+  actions: readonly Operation[],
+): number => {
+  const first = actions.find(({ outcome }) => outcome === 'ok')?.invoke.index ?? Infinity
+  return answers.filter(({ completion }) => completion!.index > first).length
+}
+
+/** Lists the successful calls of a query or an action. @throws NotInModel if it was called and never succeeded */
+export const listAnswers = (history: History, source: string): readonly Operation[] => {
+  const queries = listOperations(history, [source])
+  const answers = queries.filter(({ outcome }) => outcome === 'ok')
+  if (answers.length > 0 || queries.length === 0) return answers
+  throw new NotInModel(explainNoAnswer(`"${source}"`, queries))
+}
+
+const describe = ({ invoke, completion }: Operation, problem: string): string =>
+  findFailedAssertion(completion!.value) === undefined
+    ? `at ${formatTime(invoke.time)}, the answer was ${quoteValue(completion!.value)}: ${problem}`
+    : `at ${formatTime(invoke.time)}, ${problem}`
+
+/** @param source the query or the action whose answers must meet the condition */
+export const createAlwaysChecker = (
+  { name, actions: names }: InvariantContext,
+  source: string,
+  condition: Condition,
+): Checker =>
+  asInvariant(
+    name,
+    ANSWERS_AFTER_ACTION,
+    defineChecker(`"${name}"`, (history, meter) => {
+      const actions = listOperations(history, names)
+      // `createActionsChecker` reports the failed assertions of actions.
+      const answers = listAnswers(history, source).filter(
+        (one) => source === name || toActionCall(one).outcome === 'ok',
+      )
+      let undecided: string | undefined
+      const wrong = answers.flatMap((answer) => {
+        meter.poll()
+        try {
+          const problem = judgeAnswer(condition, answer, actions)
+          return problem === undefined ? [] : [{ answer, problem }]
+        } catch (error) {
+          // One answer that cannot be judged must not hide a violation in another.
+          if (!(error instanceof NotInModel)) throw error
+          undecided ??= `"${name}": ${error.message}`
+          return []
+        }
+      })
+      const [first] = wrong
+      const more = wrong.length > 1 ? ` (and ${pluralize(wrong.length - 1, 'later answer')})` : ''
+      const anomaly: Anomaly | undefined = first && {
+        type: 'invariant',
+        summary: describe(first.answer, first.problem) + more,
+        ops: [first.answer.invoke.index],
+      }
+      const stats = { answers: answers.length, tested: countAnswersAfterAction(answers, actions) }
+      return makeVerdict([anomaly], [undecided], stats, undefined)
+    }),
+  )
+
+/** @param isTrivial whether an answer would meet the condition in a system that has done nothing */
+export const createEventuallyChecker = (
+  context: InvariantContext,
+  condition: Condition,
+  isTrivial: (value: unknown) => boolean = () => false,
+): Checker =>
+  asInvariant(
+    context.name,
+    countedAs('tested', 'an answer with content after the last fault'),
+    defineChecker(`"${context.name}"`, (history) => {
+      const actions = listOperations(history, context.actions)
+      const final = readFinalAnswers(history, context)
+      if (final.last === undefined) return makeVerdict([], [final.reason], {}, undefined)
+      const { last } = final
+      const problem = judgeAnswer(condition, last, actions)
+      const tested = isTrivial(last.completion!.value)
+        ? 0
+        : countAnswersAfterAction([last], actions)
+      if (problem === undefined) return { valid: true, stats: { tested } }
+      const { unchangedMs, reason } = final.measure((value) => value)
+      if (reason !== undefined) return makeVerdict([], [reason], { tested }, undefined)
+      const summary = `${describe(last, problem)}. It had not changed for ${formatTime(unchangedMs * 1e6)} without faults`
+      const anomaly = { type: 'invariant', summary, ops: [last.invoke.index] }
+      return { valid: false, anomalies: [anomaly], stats: { tested } }
+    }),
+  )
