@@ -9,7 +9,7 @@ import { pathToFileURL } from 'node:url'
 import { describeDefault, describeValidValues } from '../checkers/core/options.ts'
 import type { Catalog } from '../harness/base/catalog.ts'
 import { collectDefaults } from '../harness/base/define.ts'
-import type { Claim, System } from '../harness/plugin/system.ts'
+import type { Claim, Promised, System } from '../harness/plugin/system.ts'
 import {
   type ContainersRecord,
   type FindingPlan,
@@ -99,7 +99,7 @@ export const describeReferenceSystems = async (catalog: Catalog): Promise<string
 const describeSystem = ({ summary }: System): string =>
   summary.replace(/; optional seeded bugs$/, '')
 
-const listClaims = (system: System): readonly Claim[] =>
+const listClaims = (system: System): readonly Claim<Promised>[] =>
   Object.values(system.claims(collectDefaults(system.options)))
 
 const summarize = (systems: SeededBugs): string => {

@@ -163,6 +163,18 @@ export const predicateRules = defineRules(
   },
 )
 
+export const templateRules = defineRules(
+  { source: "Antithesis' test templates" },
+  {
+    'command-failed': {
+      says: 'each command of the template exits with 0',
+      broken: 'failed a command of its test template',
+      situation: countedAs('tested', 'a driver or a final check that ran to its end'),
+      isMain: true,
+    },
+  },
+)
+
 export const scriptRules = defineRules(
   { source: 'the plan' },
   {

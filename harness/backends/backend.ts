@@ -29,6 +29,8 @@ export interface SystemSource {
   readonly data?: object
   /** The name of the client protocol that the catalog must include. */
   readonly protocol?: string
+  /** The file of a user's test, which has that protocol. */
+  readonly test?: string
   /** What follows the protocol's name in `--client`, such as the command of `stdio`. */
   readonly command?: string
 }

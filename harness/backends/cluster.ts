@@ -95,6 +95,8 @@ export interface ContactMonitor {
 }
 
 export interface RunningCluster extends Cluster {
+  /** Whether a program has written the `antithesis_setup` record, even one that has ended since. */
+  isSetUp?(): Promise<boolean>
   readonly contact?: ContactMonitor
   /** Stand-ins for the system's clients, if those must run inside the cluster. */
   readonly clients?: System['clients']

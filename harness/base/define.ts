@@ -13,7 +13,7 @@ import type { System } from '../plugin/system.ts'
 import type { Template } from '../plugin/template.ts'
 import type { Workload } from '../plugin/workload.ts'
 
-type DefinitionKind = 'simulation' | 'workload' | 'fault' | 'template' | 'checker'
+type DefinitionKind = 'simulation' | 'workload' | 'fault' | 'template' | 'checker' | 'test'
 
 /**
  * The property that marks a plug-in with its kind. It uses `Symbol.for`, because a user's file may load another copy of this

@@ -31,6 +31,11 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
       describe: 'run all tests of a configuration file and write reports for CI',
       load: async () => (await import('./ci.ts')).ciCommand,
     },
+    cluster: {
+      command: 'cluster [system]',
+      describe: 'start a system, and let a test in any language inject faults over HTTP',
+      load: async () => (await import('./cluster.ts')).clusterCommand,
+    },
     check: {
       command: 'check <input..>',
       describe: 'check recorded histories: runs, or history files from other tools',

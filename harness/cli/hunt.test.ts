@@ -142,7 +142,7 @@ describe('a one-line error is printed', () => {
     [['hunt', 'raft', '--seeds', '9..1'], /--seeds 9\.\.1: the end is smaller than the start/],
     [['hunt', 'raft', '--jobs', '0'], /--jobs 0: expected an integer from 1/],
     [['hunt', 'raft', '--expect', 'nothing'], /--expect nothing: expected violation/],
-    [['hunt'], /expected a system from "schism list", /],
+    [['hunt'], /expected a test file .*, a system from "schism list", /],
     [['hunt', 'rafd'], /unknown system "rafd"; did you mean "raft"\?/],
     [['test', 'raft', '--seed', 'x'], /--seed x: expected an integer/],
     [['test', 'raft', '--runs', '0'], /--runs 0: expected an integer from 1/],

@@ -1,6 +1,8 @@
 /** `schism init`: writes a working example for testing your own system. */
+
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { UsageError } from '../base/errors.ts'
+import { findComposeFiles, writeFirstTest } from '../targets/first-test.ts'
 import {
   starterLanguages,
   starterTemplates,
@@ -15,7 +17,7 @@ const positional = {
   start: {
     type: 'choice',
     choices: Object.keys(starterTemplates),
-    default: 'compose',
+    usually: 'a test of the compose file in this folder; without one, compose',
     summary: kinds.join('; '),
   },
 } as const
@@ -33,7 +35,8 @@ export const initCommand = defineCommand({
   positional,
   options,
   examples: [
-    ['init', 'a compose file; nothing is overwritten'],
+    ['init', 'a first test of the compose file in this folder; nothing is overwritten'],
+    ['init shop', 'an application with four mistakes, and its test'],
     ['init system', 'a system in one TypeScript file'],
     ['init simulation', 'a simulated system with its own fault and checker'],
     ['init stdio', 'a client program in Python and in bash'],
@@ -45,10 +48,12 @@ export const initCommand = defineCommand({
 async function init(
   args: Arguments<typeof positional & typeof options>,
 ): Promise<readonly Conclusion[]> {
-  const start = args.start as TemplateName
+  const start = (args.start ?? 'compose') as TemplateName
   const asked = args.language as keyof typeof starterLanguages | undefined
   if (asked !== undefined && start !== 'program')
     throw new UsageError('--language: only works with "init program"')
+  const composeFiles = args.start === undefined ? findComposeFiles(process.cwd()) : []
+  if (composeFiles.length > 0) return initTest(composeFiles, args)
   const language = start === 'program' ? starterLanguages[asked ?? 'javascript'] : undefined
   const names = writeTemplate(start, process.cwd(), language?.file)
   const { next } = language ?? starterTemplates[start]
@@ -58,5 +63,25 @@ async function init(
   }
   console.log(`wrote ${names.join(', ')}`)
   if (!args.quiet) console.log(['', 'Try it:', ...next.map((line) => `  ${line}`)].join('\n'))
+  return [VALID]
+}
+
+const initTest = (
+  composeFiles: readonly string[],
+  { json, quiet }: Arguments<typeof options>,
+): readonly Conclusion[] => {
+  const { file, applications, databases } = writeFirstTest(process.cwd(), composeFiles)
+  const next = ['npx schism test']
+  const advice = [
+    `  applications, which take faults: ${applications.join(', ')}`,
+    `  databases, whose links take faults: ${databases.join(', ') || 'none'}`,
+    '',
+    'Try it:',
+    ...next.map((line) => `  ${line}`),
+    '',
+    `Then fill in the three numbered places in ${file}: the set-up, your routes, and your invariants.`,
+  ]
+  if (json) printJson({ start: 'test', files: [file], next })
+  else console.log([`wrote ${file}`, ...(quiet ? [] : advice)].join('\n'))
   return [VALID]
 }

@@ -20,6 +20,7 @@ const described = {
   port: 'the TCP port of the server that the command deals with',
   name: 'the name in results and messages',
   system: 'the system that the command deals with',
+  service: 'the services that take faults; a cluster has a default',
   all: 'do not stop where the command would by default',
 }
 

@@ -53,7 +53,7 @@ describe('a user-defined system is rejected with a one-line error for', () => {
     [
       'none at all',
       ['test', '--faults', 'kill'],
-      /^schism: expected a system from "schism list", /,
+      /^schism: expected a test file .*, a system from "schism list", /,
     ],
   ])('%s', async (_, args, message) => {
     const { exitCode, stderr, stdout } = await schism(...args)
@@ -98,7 +98,7 @@ test('a valid compose file fails only for lack of an engine, and its ignored set
 })
 
 test('init never overwrites files', async () => {
-  const first = await schism('init')
+  const first = await schism('init', 'compose')
   expect(first.exitCode).toBe(0)
   writeFileSync(join(folder, 'Dockerfile'), 'mine')
   const before = readdirSync(folder)

@@ -1,14 +1,20 @@
 /** Options that choose the system: one from the catalog, a file, services of a compose file, a program, or hosts. */
+
 import { defined } from '../../results/defined.ts'
 import type { UserSystem } from '../../results/user-system.ts'
 import { listPlugInNames } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import type { SystemRequest } from '../commands/system.ts'
+import { findTestFile } from '../targets/test-file.ts'
 import { type Arguments, type CommandOptions, splitLists } from './command.ts'
 import { parsePlugInOptions, type planOption, type plugInOptions } from './shared-options.ts'
 
 export const systemArgument = {
-  system: { type: 'text', summary: 'system (see "schism list"), or a file such as ./my-system.ts' },
+  system: {
+    type: 'text',
+    summary:
+      'test file, system (see "schism list") or file of a system; default: the *.schism.js or .ts in this folder',
+  },
 } as const satisfies CommandOptions
 
 const text = { type: 'text', group: 'system' } as const
@@ -123,12 +129,17 @@ const companions: Readonly<Partial<Record<SystemOption, readonly SystemOption[]>
 export const parseSystemRequest = (
   args: SystemArguments & Arguments<typeof plugInOptions & typeof planOption>,
 ): SystemRequest => ({
-  system: parseSystem(args),
+  system: parseSystem(withTestFile(args)),
   parameters: args.parameters,
   options: parsePlugInOptions(args),
   planFile: args.plan,
   plugIns: args['plug-in'],
 })
+
+const withTestFile = (args: SystemArguments): SystemArguments => {
+  const isChosen = [args.system, args.compose, args.program, args.hosts].flat().some(Boolean)
+  return isChosen ? args : { ...args, ...defined({ system: findTestFile() }) }
+}
 
 /** Returns the system that the arguments choose. @throws UsageError if they choose none, or more than one */
 export const parseSystem = (args: SystemArguments): UserSystem => {
@@ -152,7 +163,8 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
   if (system !== undefined) return system
   if (way === undefined)
     throw new UsageError(
-      'expected a system from "schism list", a file (./my-system.ts), --compose FILE, --program FILE or --hosts HOST:PORT',
+      'expected a test file ("schism init" writes one), a system from "schism list", a file (./my-system.ts), ' +
+        '--compose FILE, --program FILE or --hosts HOST:PORT',
     )
   if (name !== undefined && !/^[a-z0-9][a-z0-9_-]*$/.test(name))
     throw new UsageError(`--name ${name}: expected lowercase letters, digits, - and _`)

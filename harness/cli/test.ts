@@ -32,6 +32,7 @@ export const testCommand = defineCommand({
     ...storeOption,
   },
   examples: [
+    ['test --faults slow:api-db:100ms', 'the test file in this folder ("schism init" writes one)'],
     ['test redis-sentinel --workload set --faults partition', 'acknowledged writes are lost'],
     ['test etcd --workload register --faults partition,kill,pause', 'stays linearizable'],
     ['test etcd --template isolate-leader-then-heal:for=5', 'a named fault schedule'],

@@ -11,6 +11,7 @@ import { EnvironmentError } from '../base/errors.ts'
 import { resolveFileNames } from '../run/own-files.ts'
 import { resolveWorkloadName } from '../run/plan.ts'
 import { findScheduleSource, listDemands } from '../run/request.ts'
+import { toFaultName } from '../run/schedule/short-form.ts'
 import { hideOptions } from '../run/secret-options.ts'
 import { findAbilities } from '../search/hunt/abilities.ts'
 import { type ChooserState, createGuidedChooser } from '../search/hunt/choosers.ts'
@@ -100,9 +101,11 @@ const specifyHunt = async (
   found: ResolvedSystem,
   remark: CommandContext['printLine'],
 ): Promise<Hunt> => {
-  const { seed: _, backend: asked, workload, ...parameters } = request.parameters
+  const { seed: _, backend: asked, workload, ...given } = request.parameters
   const { planFile, options } = request
-  findScheduleSource(planFile, parameters)
+  const { faults, ...own } = found.parameters?.(given) ?? {}
+  const hasSchedule = findScheduleSource(planFile, given) !== undefined
+  const parameters = { ...own, ...(!hasSchedule && faults && { faults }), ...given }
   const name = workload && resolveWorkloadName(workload, found.catalog)
   const specify = (backend: BackendName): Hunt => ({
     ...found.spec,
@@ -143,5 +146,11 @@ const findHuntAbilities = async (
   signal.throwIfAborted()
   if (ofWorkers?.length === 0)
     throw new EnvironmentError('no worker that can run containers has joined within the budget')
-  return findAbilities(found, backend, hunt.faults, { progress: printLine, signal }, ofWorkers)
+  return findAbilities(
+    found,
+    backend,
+    hunt.faults?.map(toFaultName),
+    { progress: printLine, signal },
+    ofWorkers,
+  )
 }

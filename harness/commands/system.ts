@@ -29,7 +29,8 @@ export const loadGivenSystem = async (request: SystemRequest): Promise<ResolvedS
     userSystem: given,
     ...listFilesToLoad(request.parameters, request.plugIns),
   })
-  if (image !== undefined && typeof given !== 'string' && 'compose' in given)
+  const isCompose = typeof given === 'string' ? found.source?.test : 'compose' in given
+  if (image !== undefined && isCompose)
     throw new UsageError(
       `--image ${image}: cannot be combined with --compose, because the compose file sets the images`,
     )

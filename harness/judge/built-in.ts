@@ -1,5 +1,6 @@
 /** The built-in checkers and models, each loaded on demand. Generated: `npx tsx scripts/docs.ts` */
 export const builtInCheckers = {
+  'antithesis': () => import('../../checkers/data-types/antithesis.ts'),
   'availability': () => import('../../checkers/run/availability.ts'),
   'bank': () => import('../../checkers/data-types/bank/index.ts'),
   'bounded-staleness': () => import('../../checkers/weak-consistency/bounded-staleness/index.ts'),

@@ -11,6 +11,7 @@ import type { RunRecord } from '../../results/run.ts'
 import { type Catalog, listPlugInNames, type PlugInOrigin } from '../base/catalog.ts'
 import { kindOfDefinition } from '../base/define.ts'
 import { UsageError } from '../base/errors.ts'
+import type { Test } from '../plugin/test.ts'
 import type { Workload } from '../plugin/workload.ts'
 import type { JudgeInput, OwnFiles } from './input.ts'
 import { listApplicableCheckers, listRunFiles, withOwnCheckers } from './own-checkers.ts'
@@ -61,7 +62,7 @@ export const addDefinitions = <C extends Definitions>(
     const plugIn = {
       ...(found as object),
       origin: { file, exportName },
-      ...(isDefault && kind === 'workload' && { file }),
+      ...(isDefault && kind === 'workload' && !isTest(found) && { file }),
     }
     all = addPlugIn(all, kind, plugIn)
   }
@@ -71,8 +72,14 @@ export const addDefinitions = <C extends Definitions>(
 
 const findKind = (found: unknown): Kind | undefined => {
   const kind = kindOfDefinition(found)
+  if (kind === 'test') return 'workload'
   return kind === 'simulation' ? undefined : kind
 }
+
+export const isTest = (found: unknown): found is Test => kindOfDefinition(found) === 'test'
+
+/** The name of a test's workload. The file's name would differ between copies of one test. */
+const TEST_WORKLOAD = 'actions'
 
 const addPlugIn = <C extends Definitions>(
   catalog: C,
@@ -81,7 +88,8 @@ const addPlugIn = <C extends Definitions>(
 ): C => {
   const { file, exportName } = plugIn.origin
   const plain = exportName === 'default' ? basename(file, extname(file)) : toKebabCase(exportName)
-  const name = listPlugInNames(places[kind]).includes(plain) ? `own-${plain}` : plain
+  const free = listPlugInNames(places[kind]).includes(plain) ? `own-${plain}` : plain
+  const name = isTest(plugIn) ? TEST_WORKLOAD : free
   const known: ReadonlyMap<string, { readonly origin?: PlugInOrigin }> = catalog[places[kind]]
   const other = known.get(name)?.origin
   if (

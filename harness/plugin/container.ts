@@ -114,7 +114,7 @@ export interface ContainerSettings {
 export interface OwnedText {
   /** Absolute path in the container. */
   readonly to: string
-  readonly text: string
+  readonly text: string | Buffer
   readonly mode: number
   readonly uid: number
   readonly gid: number

@@ -5,6 +5,12 @@
  */
 
 import type { Call, Key } from '../../checkers/core/history/history.ts'
+import type {
+  AntithesisCall,
+  CommandResult,
+  TemplateCommand,
+  TemplateListing,
+} from '../../checkers/data-types/antithesis.ts'
 import type { DeliveryCall } from '../../checkers/data-types/delivery.ts'
 import type { FileCall } from '../../checkers/data-types/file-contents.ts'
 import type { JobCall } from '../../checkers/data-types/job-output.ts'
@@ -28,6 +34,8 @@ import type { DirectoryCall } from '../../checkers/models/directory.ts'
 import type { Json } from '../../checkers/shared/fault-events.ts'
 
 export type {
+  AntithesisCall,
+  CommandResult,
   DeliveryCall,
   DirectoryCall,
   FileCall,
@@ -41,6 +49,8 @@ export type {
   StageKind,
   StepResults,
   StepRun,
+  TemplateCommand,
+  TemplateListing,
   WatchedRegisterCall,
   WorkflowCall,
   WorkflowOutcome,
@@ -79,6 +89,9 @@ export interface DataTypes {
   workflow: WorkflowCall
   /** The calls of Maelstrom workloads. Each `ProgramWorkload` defines their form. */
   program: Call
+  /** The actions and queries of a test file (`schism/test`). Each test defines their form. */
+  action: Call
+  antithesis: AntithesisCall
 }
 export type DataType = keyof DataTypes
 

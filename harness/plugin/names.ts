@@ -1,5 +1,6 @@
 /** The names of plug-ins that a configuration may give. Generated: `npx tsx scripts/docs.ts` */
 export type WorkloadName =
+  | 'antithesis'
   | 'bank'
   | 'broadcast'
   | 'causal-reverse'
@@ -35,6 +36,7 @@ export type WorkloadName =
   | 'write-skew'
 
 export type ModelName =
+  | 'antithesis'
   | 'availability'
   | 'bank'
   | 'bounded-staleness'

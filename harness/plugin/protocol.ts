@@ -24,6 +24,14 @@ export interface Target extends ClientContext {
   readonly argument: string
   /** With `--hosts`: a name under which this run must keep all its data, such as a schema or a prefix of keys. */
   readonly namespace?: string
+  /** With a protocol that `runs` something: all containers of the compose file, with their own ports. */
+  readonly containers?: readonly {
+    readonly node: ClientContext['node']
+    /** Its names in the network. */
+    readonly names: readonly string[]
+    /** The first port that it declares. */
+    readonly port: number | undefined
+  }[]
 }
 
 /** Opens one client. If this fails, the operation completes as `fail`. */
@@ -32,6 +40,11 @@ export type OpenTarget<C extends Call = Call> = (target: Target) => Promise<Clie
 export interface Protocol {
   /** One line for `schism list`. */
   readonly summary: string
+  /**
+   * Set if the clients use a whole compose file instead of one port: they run the `actions` of a test file, or `commands` inside
+   * the containers. All services start then, and `--service` has a default.
+   */
+  readonly runs?: 'actions' | 'commands'
   /** The port to use if a node exposes several. */
   readonly port?: number
   /** The argument in `--client NAME:ARGUMENT`; absent: the protocol takes none. */

@@ -15,10 +15,13 @@ import type { Options, OptionValues } from './options.ts'
 import type { Driver } from './packages.ts'
 import type { StartProgram } from './program.ts'
 
+/** What a run checks: a consistency model, or the rules that a user's test states itself. */
+export type Promised = ConsistencyModel | 'invariants'
+
 /** The vendor's claim for one data type. */
-export interface Claim {
+export interface Claim<Model extends Promised = ConsistencyModel> {
   /** `best-effort` if the vendor promises nothing: schism then checks that no acknowledged write is lost. */
-  readonly model: ConsistencyModel
+  readonly model: Model
   /**
    * With `best-effort`: the model that the system satisfies as long as it loses no write, so that violating it proves a
    * loss. Registers need this, because a later write hides a lost one from the final reads.
@@ -121,7 +124,7 @@ export interface System<O extends Options = Options> {
    */
   setUp?(request: SetupRequest<O>, signal: AbortSignal): Promise<Setup | undefined>
   readonly clients: Clients<O>
-  claims(options: OptionValues<O>): { readonly [T in DataType]?: Claim }
+  claims(options: OptionValues<O>): { readonly [T in DataType]?: Claim<Promised> }
 }
 
 /**

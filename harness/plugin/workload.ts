@@ -1,14 +1,13 @@
 /** Workloads: what clients do in a run, and which checkers judge the history. */
 import type { Checker } from '../../checkers/core/checker.ts'
 import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
-import type { ConsistencyModel } from '../../checkers/shared/promises.ts'
 import type { Client, OpenClient } from './client.ts'
 import type { DataType } from './data-types.ts'
 import type { Generator } from './generator.ts'
 import type { Options, OptionTexts, OptionValues } from './options.ts'
 import type { Body } from './program.ts'
 import type { Random } from './random.ts'
-import type { Claim } from './system.ts'
+import type { Claim, Promised } from './system.ts'
 
 export interface Plan<C extends Call = Call> {
   /** The calls during the main phase, while faults are injected. */
@@ -20,6 +19,8 @@ export interface Plan<C extends Call = Call> {
   readonly final?: Generator<C> | ((keys: readonly Key[]) => Generator<C>)
   /** Set if the clients hold something, such as a lock. The final calls then use the same clients, even if some nodes have none. */
   readonly keepsClients?: true
+  /** Set if nothing may follow the final calls. Otherwise, clients then go on with the workload to see whether the system serves. */
+  readonly endsWithFinalCalls?: true
   /** Called with every client event, for final reads that depend on which writes were acknowledged. */
   observe?(event: HistoryEvent<C>): void
   /**
@@ -36,9 +37,7 @@ export interface Plan<C extends Call = Call> {
  * level. If several levels list a model, the first one applies.
  * @example { linearizable: atLeast('linearizable'), eventual: ['eventual', 'best-effort'] }
  */
-export type PromiseLevels<L extends string = string> = Readonly<
-  Record<L, readonly ConsistencyModel[]>
->
+export type PromiseLevels<L extends string = string> = Readonly<Record<L, readonly Promised[]>>
 
 export interface PlanContext<O extends Options = Options, L extends string = string> {
   readonly random: Random
@@ -70,7 +69,7 @@ export interface Workload<
   /** The consistency models that the workload can check. Promising any other model is a usage error. Default: all models. */
   readonly promises?: PromiseLevels<L>
   /** Draws options for a run of a hunt, where the `drawn` values of an option cannot say which systems they suit. */
-  drawOptions?(claim: Claim, random: Random): OptionTexts
+  drawOptions?(claim: Claim<Promised>, random: Random): OptionTexts
   /** Set if the workload generates no calls, so that they must come from a plan file (`--plan`). */
   readonly needsPlan?: true
   /** The user's file that it was loaded from; schism sets it. */

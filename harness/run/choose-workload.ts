@@ -8,7 +8,7 @@ import { suggestion } from '../base/suggestion.ts'
 import { canJudge, findJudgedPromise } from '../judge/promise.ts'
 import type { OptionTexts } from '../plugin/options.ts'
 import type { Protocol } from '../plugin/protocol.ts'
-import type { Claim, System } from '../plugin/system.ts'
+import type { Claim, Promised, System } from '../plugin/system.ts'
 import type { Workload } from '../plugin/workload.ts'
 
 /** The settings that determine a run's promise, apart from the system. */
@@ -24,7 +24,7 @@ export const findClaim = (
   system: System,
   { client }: Workload,
   { options = {}, promise }: PromiseSettings,
-): Claim => {
+): Claim<Promised> => {
   const claim = system.claims(readOwnOptions(system, options))[client]
   if (claim === undefined)
     throw new UsageError(

@@ -169,6 +169,7 @@ export class RunEnding {
     const { run, answers, timeoutMs, environment } = this.context
     // The history already shows that the system makes no progress.
     if (this.stalled.aborted) return false
+    if (this.context.plan.endsWithFinalCalls) return true
     const isScripted = run.schedule.calls !== undefined
     const needsWrite = isScripted ? answers.hasTriedWrite : answers.hasWritten
     const deadline = this.shouldWaitForRecovery
@@ -181,7 +182,7 @@ export class RunEnding {
   private async probeEachNode(): Promise<false> {
     const { run, environment } = this.context
     // If the system promises progress, failing its own readiness check is evidence enough.
-    if (run.progress !== undefined) return false
+    if (run.progress !== undefined || this.context.plan.endsWithFinalCalls) return false
     const enoughMs = MIN_FAILED_ATTEMPTS * run.operationTimeoutMs + SHORT_PROBE_MS
     await this.probe('each-node', environment.clock.now() + milliseconds(enoughMs))
     return false

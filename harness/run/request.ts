@@ -19,6 +19,7 @@ import { version } from '../base/version.ts'
 import { resolveFileNames } from './own-files.ts'
 import { formatFirstIssue } from './schedule/check.ts'
 import { readJson } from './schedule/read.ts'
+import { toFaultName } from './schedule/short-form.ts'
 import { listExternalCode, listTextOptions, requireTrust } from './trust.ts'
 
 /** A run specification in which fields are optional if they have a default or can be derived from the seed. */
@@ -69,8 +70,8 @@ export const makeRequest = (input: RequestInput): RunRequest => {
   }
   return {
     seed: seed ?? randomInt(MAX_SEED),
-    ...system.defaults?.(parameters),
     ...backends[backend].defaults?.(system),
+    ...system.defaults?.(parameters),
     ...(schedule !== undefined && { faults: [] }),
     ...replayed,
     ...resolveFileNames(parameters, catalog),
@@ -84,7 +85,7 @@ export const makeRequest = (input: RequestInput): RunRequest => {
 /** What the user's parameters demand of a backend, before the run is planned. */
 export const listDemands = (target: Target, parameters: Partial<RunParameters>): Demand => {
   const { faults, nodes } = resolveFileNames(parameters, target.catalog)
-  return { target, ...defined({ faults, nodes }) }
+  return { target, ...defined({ faults: faults?.map(toFaultName), nodes }) }
 }
 
 /**

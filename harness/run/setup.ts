@@ -1,6 +1,8 @@
 /** Lets the system create what one run needs, between its start and the first operation. */
+
 import type { RunRecord } from '../../results/run.ts'
 import { listServingNodes, type RunningCluster } from '../backends/cluster.ts'
+import { hasTemplate } from '../backends/shared/assertions/sdk-records.ts'
 import { EnvironmentError, messageOf, UsageError } from '../base/errors.ts'
 import { readOwnOptions } from '../base/options.ts'
 import { random } from '../base/random.ts'
@@ -22,6 +24,23 @@ export const describeClientContext = (
   ...(setup && { setup: setup.state }),
 })
 
+const SETUP_RECORD_MS = 120_000
+const POLL_MS = 500
+
+/** As at Antithesis, no command of a test template runs until a program says that the system is ready. */
+const awaitSetupRecord = async (cluster: RunningCluster, signal: AbortSignal): Promise<void> => {
+  const deadline = cluster.uptimeMs() + SETUP_RECORD_MS
+  while ((await cluster.isSetUp?.()) === false) {
+    if (cluster.uptimeMs() > deadline)
+      throw new Error(
+        `no program said within ${SETUP_RECORD_MS / 1000} s that the system is ready. Call setup_complete of an SDK, or append ` +
+          '{"antithesis_setup":{"status":"complete"}} to $ANTITHESIS_OUTPUT_DIR/sdk.jsonl',
+      )
+    await cluster.sleep(POLL_MS, signal)
+    signal.throwIfAborted()
+  }
+}
+
 export const setUpSystem = async (
   cluster: RunningCluster,
   system: System,
@@ -34,6 +53,7 @@ export const setUpSystem = async (
   const contexts = listServingNodes(cluster).map((node) => ({ ...shared, node }))
   const request = { contexts, dataType, seed: random(run.seed).fork('setup').seed }
   try {
+    if (hasTemplate(system)) await awaitSetupRecord(cluster, signal)
     return await (cluster.setUp ?? system.setUp)(request, signal)
   } catch (error) {
     signal.throwIfAborted()

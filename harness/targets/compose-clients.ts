@@ -24,7 +24,15 @@ interface TestedService {
   readonly health: readonly string[] | undefined
 }
 
+interface DirectoryEntry {
+  readonly name: string
+  readonly aliases: readonly string[]
+  readonly port?: number
+}
+
 interface AskedClients extends ClientChoice {
+  /** All services that start. Present if the clients use the whole project. */
+  readonly directory?: readonly DirectoryEntry[]
   readonly services: readonly TestedService[]
   /** Whether any service gets both clients and faults. Only then can schism find the leader and target it. */
   readonly canLead: boolean
@@ -37,7 +45,7 @@ export type SystemClientFields = Pick<
 
 export default function describeClients(asked: AskedClients, catalog: Catalog): SystemClientFields {
   const chosen = chooseClient(asked, catalog)
-  const access = new ServiceAccess(chosen, asked.services)
+  const access = new ServiceAccess(chosen, asked.services, asked.directory)
   const { wallTime, drivers = [] } = chosen.protocol
   const { primaries, ...described } = chosen.describeSystem((context) => access.target(context))
   return {
@@ -59,6 +67,14 @@ export const findService = (services: readonly string[], member: string): string
 /** A starting server may reject logins until it has created the user. After this long, the rejection is final. */
 const LOGIN_GRACE_MS = 3000
 
+const listContainers = ({ nodes, helpers = [] }: Cluster, directory: readonly DirectoryEntry[]) => {
+  const services = directory.map(({ name }) => name)
+  return [...nodes, ...helpers].map((node) => {
+    const { name, aliases, port } = directory[services.indexOf(findService(services, node.name))]!
+    return { node, names: [node.name, node.service ?? name, name, ...aliases], port }
+  })
+}
+
 class ServiceAccess {
   /** The login details that were read from each node's container. They supplement the details in the compose file. */
   private readonly learned = new Map<string, Pick<Target, 'environment' | 'command'>>()
@@ -68,6 +84,7 @@ class ServiceAccess {
   constructor(
     private readonly chosen: ChosenClient,
     private readonly services: readonly TestedService[],
+    private readonly directory: readonly DirectoryEntry[] | undefined,
   ) {}
 
   private serviceOf(node: ClusterNode): TestedService {
@@ -89,6 +106,7 @@ class ServiceAccess {
       command: [],
       ...this.learned.get(node.name),
       argument: this.chosen.argument,
+      ...(this.directory && { containers: listContainers(cluster, this.directory) }),
     }
   }
 
@@ -104,7 +122,7 @@ class ServiceAccess {
         if (health !== undefined) await cluster.exec(node.name, health)
         if (!node.serves) return
         try {
-          await this.learn({ cluster, node, options: {} })
+          if (this.directory === undefined) await this.learn({ cluster, node, options: {} })
           await this.chosen.protocol.ready(this.target({ cluster, node, options: {} }), signal)
         } catch (error) {
           if (error instanceof UsageError || error instanceof BrokenClient) throw error

@@ -10,11 +10,17 @@ import type { NetworkPlan, NodeSpec } from '../plugin/container.ts'
 import type { Member } from '../plugin/members.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
+import {
+  describeTemplateDefaults,
+  hasSeededRandomness,
+  withAntithesisFiles,
+} from './antithesis/containers.ts'
 import { type ClientChoice, chooseClient } from './client-choice.ts'
 import { restartPolicyNote } from './compose/keys.ts'
 import { planNetwork, reportNetworkDifferences } from './compose/networks.ts'
 import { ComposeProject } from './compose/read.ts'
 import { type GrantedPrivileges, listUnconfirmedSubnets, requireConsent } from './compose/rights.ts'
+import { completeSelection } from './compose/roles.ts'
 import {
   countReplicas,
   listContainers,
@@ -55,8 +61,10 @@ export const createComposeSystem = (
     shell,
     envFiles: asked.envFiles ?? [],
   })
-  const selection = withoutOtherProtocols(selectServices(file, asked), { file, asked, catalog })
-  const composed = new Composed(file, selection, asked)
+  const { runs } = client.protocol
+  const wanted = completeSelection(file, asked, client.protocol)
+  const selection = withoutOtherProtocols(selectServices(file, wanted), { file, asked, catalog })
+  const composed = new Composed(file, selection, asked, runs === 'commands')
   const services = [...new Set([...selection.tested, ...selection.serving])].map((name) => ({
     name,
     ...(selection.serving.includes(name) && {
@@ -65,10 +73,6 @@ export const createComposeSystem = (
     environment: file.variablesOf(name),
     health: findHealthCommand(file.service(name)),
   }))
-  const { askLeader } = asked
-  const canLead = selection.tested.some((name) => selection.serving.includes(name))
-  const data = { client: asked.client, ...defined({ askLeader }), services, canLead }
-  const system = composed.system(describeClients(data, catalog))
   const specs = new Map<string, NodeSpec>()
   for (const service of composed.participants) {
     const place = { service, node: service, participants: composed.participants }
@@ -81,6 +85,13 @@ export const createComposeSystem = (
     reportVolumeDifferences(file, place)
   }
   requireConsent(file, specs, asked)
+  const { askLeader } = asked
+  const canLead = selection.tested.some((name) => selection.serving.includes(name))
+  const directory = runs && describeDirectory(file, specs)
+  const data = { client: asked.client, ...defined({ askLeader, directory }), services, canLead }
+  const system = composed.system(describeClients(data, catalog))
+  if (runs === 'commands' && !hasSeededRandomness)
+    file.remark('the random numbers of the SDKs are not seeded, because this machine is not x86-64')
   for (const service of selection.tested)
     if (!['no', 'false', undefined].includes(file.service(service).restart))
       file.remark(`restart is ignored: ${restartPolicyNote}`, service)
@@ -89,8 +100,17 @@ export const createComposeSystem = (
   const { remarks, variables } = file
   const clientsFile = join(import.meta.dirname, `compose-clients${extname(import.meta.filename)}`)
   const source = { file: clientsFile, data, protocol: client.client, command: client.argument }
-  return { name: asked.name ?? file.name, system, remarks, variables, source }
+  const defaults = runs === 'commands' ? describeTemplateDefaults : undefined
+  return { name: asked.name ?? file.name, system, remarks, variables, source, defaults }
 }
+
+/** The names and the first port of each service, by which the clients of a whole project find it. */
+const describeDirectory = (file: ComposeProject, specs: ReadonlyMap<string, NodeSpec>) =>
+  [...specs].map(([name, { settings }]) => ({
+    name,
+    aliases: settings?.aliases ?? [],
+    ...defined({ port: listTcpPorts(file, name)[0] }),
+  }))
 
 /**
  * Keeps clients away from services that speak another protocol. With `--service worker,redis --client http`, only the
@@ -102,7 +122,7 @@ const withoutOtherProtocols = (
 ): ServiceSelection => {
   const { client, protocol } = chooseClient(asked, catalog)
   // Keep the selection if the user chose the client services, or if the client may speak any protocol.
-  if (asked.clientServices?.length || client === 'stdio' || protocol === noClient) return selection
+  if (asked.clientServices?.length || client === 'stdio' || isPortless(protocol)) return selection
   const others = [...catalog.protocols.values()]
     .map(({ port }) => port)
     .filter((port) => port !== protocol.port && port !== asked.port)
@@ -126,6 +146,7 @@ class Composed {
     private readonly file: ComposeProject,
     private readonly selection: ServiceSelection,
     private readonly consent: GrantedPrivileges,
+    private readonly hasTemplate: boolean,
   ) {
     this.participants = [...selection.tested, ...selection.helpers]
   }
@@ -179,7 +200,8 @@ class Composed {
     const service = this.serviceOf(node)
     const containersOf = (other: string): readonly string[] =>
       all.flatMap(({ name }) => (this.serviceOf(name) === other ? [name] : []))
-    const spec = buildNodeSpec(file, { service, node, participants }, containersOf)
+    const plain = buildNodeSpec(file, { service, node, participants }, containersOf)
+    const spec = this.hasTemplate ? withAntithesisFiles(plain) : plain
     const { restart = 'no' } = file.service(service)
     if (restart === 'no' || restart === 'false') return spec
     if (!this.selection.helpers.includes(service)) return { ...spec, isSupervised: true }
@@ -191,10 +213,13 @@ class Composed {
   }
 }
 
+const isPortless = (protocol: Protocol): boolean =>
+  protocol === noClient || protocol.runs !== undefined
+
 /** Infers the client port: the port in the service's command, else the protocol's default, else the only declared port. */
 const portOf = (file: ComposeProject, service: string, protocol: Protocol): number => {
   const ports = listTcpPorts(file, service)
-  if (protocol === noClient) return ports[0] ?? NO_PORT
+  if (isPortless(protocol)) return ports[0] ?? NO_PORT
   const { entrypoint = [], command = [] } = file.service(service)
   const given = findPortInCommand([...entrypoint, ...command])
   if (given !== undefined && (protocol.port !== undefined || ports.length === 0)) return given

@@ -61,10 +61,9 @@ describe('the guide to testing your own system', () => {
     test(`the commands of the section '${section.title}' end as documented`, () =>
       followSection(section))
 
-  test.each([...readGuide('guides/extending.md'), ...readGuide('guides/applications.md')])(
-    'the commands of the section $title in another guide end as documented',
-    followSection,
-  )
+  test.each(
+    ['extending', 'applications', 'any-language'].flatMap((page) => readGuide(`guides/${page}.md`)),
+  )('the commands of the section $title in another guide end as documented', followSection)
 
   test('sets up replication: only the primary accepts adds, and every node’s final read has them all', () => {
     const isReplicated = ({ folder: run }: { folder: string }) =>

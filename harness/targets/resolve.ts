@@ -1,11 +1,12 @@
 /**
- * Resolves the system under test: a name in the catalog, a TypeScript file, compose services, a program, or a list of hosts.
+ * Resolves the system under test: a name in the catalog, a TypeScript file, a test, compose services, a program, or a list of hosts.
  */
 
 import { basename, extname, isAbsolute, join, resolve } from 'node:path'
+import { defined } from '../../results/defined.ts'
 import type { SystemSpec } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
-import { mapPaths, type UserSystem } from '../../results/user-system.ts'
+import { type ComposeSystem, mapPaths, type UserSystem } from '../../results/user-system.ts'
 import type { Target } from '../backends/backend.ts'
 import { programContainerSpec } from '../backends/shared/node/spec.ts'
 import {
@@ -18,17 +19,21 @@ import {
 import { kindOfDefinition } from '../base/define.ts'
 import { hideVariables, revealVariables } from '../base/secret-references.ts'
 import type { OwnFiles } from '../judge/input.ts'
-import { addDefinitions, withOwnPlugIns } from '../judge/own-plug-ins.ts'
+import { addDefinitions, isTest, withOwnPlugIns } from '../judge/own-plug-ins.ts'
 import { checkDefinition, findPackage, importFile, looksLikeFile } from '../judge/user-file.ts'
 import type { System } from '../plugin/system.ts'
+import type { Test } from '../plugin/test.ts'
 import { createHostsSystem } from './hosts-system.ts'
 import { withNamedPlugIn } from './named-plug-in.ts'
 import { createProgramSystem } from './program-system.ts'
 import { hideSystemSecrets, revealSystemSecrets } from './secrets.ts'
+import { describeTestServices, TEST_CLIENT, USUAL_TEST_PARAMETERS } from './test-file.ts'
 
 export interface ResolvedSystem extends Target {
   /** Defaults for the parameters of a run, given those that the user has set. */
   readonly defaults?: (given: Partial<RunParameters>) => Partial<RunParameters>
+  /** Those of the defaults that a hunt must keep, too. */
+  readonly parameters?: (given: Partial<RunParameters>) => Partial<RunParameters>
   /** Messages that tell the user how the run differs from the compose file. They are shown before the run. */
   readonly remarks: readonly string[]
 }
@@ -80,26 +85,63 @@ const findSystem = async (
       'program' in given ? createProgramSystem(given, catalog) : createHostsSystem(given, catalog)
     return { ...own, ...addToCatalog({ name, system }, hidden, own.catalog), remarks: [] }
   }
-  if (typeof given !== 'string') {
-    const { createComposeSystem } = await import('./compose-system.ts')
-    const shell = { ...process.env, ...revealVariables(variables) }
-    const composed = createComposeSystem(mapPaths(given, at) as typeof given, catalog, shell)
-    const added = addToCatalog(composed, hidden, catalog)
-    const { source, remarks } = composed
-    const spec = { ...added.spec, variables: hideVariables(composed.variables) }
-    return { ...added, spec, source, remarks }
-  }
+  if (typeof given !== 'string')
+    return findComposeSystem(mapPaths(given, at) as typeof given, hidden, catalog, variables)
   const source = { file: findPlugInFile('systems', given) ?? resolve(at(given)) }
   if (!looksLikeFile(given)) {
     const system = requirePlugIn('system', catalog.systems, given)
     return { spec: { system: given }, system, catalog, source, remarks: [] }
   }
   const exports = await importFile(at(given))
+  if (isTest(exports.default)) {
+    const extended = addDefinitions(catalog, at(given), exports)
+    return findTestSystem(exports.default, { given, file: at(given) }, extended, variables)
+  }
   checkDefinition('system', at(given), exports.default)
   const name = basename(given, extname(given))
   const system = completeSystem(exports.default as System, source.file)
   const extended = addDefinitions(catalog, at(given), exports)
   return { ...addToCatalog({ name, system }, given, extended), source, remarks: [] }
+}
+
+/** @param userSystem what the run records */
+const findComposeSystem = async (
+  given: ComposeSystem,
+  userSystem: UserSystem,
+  catalog: Catalog,
+  variables: SystemSpec['variables'],
+): Promise<ResolvedSystem & Required<Pick<Target, 'source'>>> => {
+  const { createComposeSystem } = await import('./compose-system.ts')
+  const shell = { ...process.env, ...revealVariables(variables) }
+  const composed = createComposeSystem(given, catalog, shell)
+  const added = addToCatalog(composed, userSystem, catalog)
+  const { source, remarks, defaults } = composed
+  const spec = { ...added.spec, variables: hideVariables(composed.variables) }
+  // The timeout of a template's commands also holds in a hunt, which draws the rest of the defaults.
+  const parameters: ResolvedSystem['parameters'] =
+    defaults &&
+    ((given) => {
+      const { rate, operationTimeoutMs } = defaults(given)
+      return { rate, operationTimeoutMs }
+    })
+  return { ...added, spec, source, remarks, ...defined({ defaults, parameters }) }
+}
+
+const findTestSystem = async (
+  test: Test,
+  { given, file }: { readonly given: string; readonly file: string },
+  catalog: Catalog,
+  variables: SystemSpec['variables'],
+): Promise<ResolvedSystem> => {
+  const protocols = new Map([...catalog.protocols, [TEST_CLIENT, test.protocol]])
+  const services = describeTestServices(test, file)
+  const found = await findComposeSystem(services, given, { ...catalog, protocols }, variables)
+  return {
+    ...found,
+    source: { ...found.source, test: resolve(file) },
+    defaults: () => ({ ...USUAL_TEST_PARAMETERS, ...test.parameters }),
+    parameters: () => test.parameters,
+  }
 }
 
 const completeSystem = (system: System, file: string): System => ({

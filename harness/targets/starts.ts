@@ -10,14 +10,10 @@ export const starterTemplates = {
       'npx schism test --compose docker-compose.yml --service redis --client redis --workload register --time-limit 20',
     ],
   },
-  application: {
+  shop: {
     summary:
-      'a Docker Compose file with BullMQ workers, which are killed, paused and cut from Redis',
-    next: [
-      'npm install --prefix app',
-      'npx schism test --compose docker-compose.yml --service worker --client-service api --client http ' +
-        '--workload set --promise eventual --faults kill,pause,partition --rate 50 --time-limit 30',
-    ],
+      'an application with four mistakes, and its test as one file, as commands, in Python and in Go',
+    next: ['npm install --prefix src --ignore-scripts', 'BUGS=no-lock npx schism test'],
   },
   system: {
     summary: 'one TypeScript file',

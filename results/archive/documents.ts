@@ -181,6 +181,10 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     store: z.string(),
     changes: z.enum(['allowed', 'refused']),
   }).describe('Printed once, when the server is ready.'),
+  cluster: versioned({
+    url: z.string().describe('address of the HTTP interface'),
+    token: z.string().describe('for the header `Authorization: Bearer TOKEN`'),
+  }).describe('Printed once, when the cluster is ready; also without `--json`.'),
   list: versioned({
     systems: z.array(
       z.object({

@@ -7,6 +7,7 @@ import { KNOWN_FAILURES } from './known-failures.ts'
 import { otherSuites } from './other-suites.ts'
 import type { Part } from './part.ts'
 import { plantedBugs } from './planted-bugs.ts'
+import { shop } from './shop.ts'
 import { listSystemSources } from './sources.ts'
 import { listTestChecks } from './tests.ts'
 
@@ -28,6 +29,7 @@ export const listParts = async (): Promise<readonly Part[]> =>
     ...(await listSystemParts()),
     deployments,
     otherSuites,
+    shop,
     plantedBugs('planted-bugs'),
     plantedBugs('blind-bugs'),
   ].map((part) => ({

@@ -5,7 +5,7 @@ import { messageOf } from '../../base/errors.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import { findNode, type RunningCluster } from '../cluster.ts'
 import { AssertionLog } from '../shared/assertions/log.ts'
-import { EMPTY_SDK_FILE, SDK_FILE, SdkRecords } from '../shared/assertions/sdk-records.ts'
+import { EMPTY_SDK_FILE, SdkRecords } from '../shared/assertions/sdk-records.ts'
 import { callEngine } from '../shared/engine/engine.ts'
 import { inspectNode } from './containers.ts'
 import { type DockerNode, putTexts } from './node.ts'
@@ -15,7 +15,10 @@ export class ContainerAssertions {
   /** The nodes that have the file. It is known only once the engine has been asked for it. */
   private readonly withFile = new Set<DockerNode>()
 
-  constructor(private readonly nodes: readonly DockerNode[]) {}
+  constructor(
+    private readonly nodes: readonly DockerNode[],
+    private readonly file: string,
+  ) {}
 
   /** Reads the file of a stopped node before it starts again, because its SDK may then empty the file. */
   readBeforeStart(processes: Processes): Processes {
@@ -37,7 +40,7 @@ export class ContainerAssertions {
     await Promise.all(
       [...this.withFile].map(({ engine, container, name }) =>
         callEngine(`write into ${name}`, () =>
-          putTexts(engine.getContainer(container), [EMPTY_SDK_FILE]),
+          putTexts(engine.getContainer(container), [{ ...EMPTY_SDK_FILE, to: this.file }]),
         ),
       ),
     )
@@ -57,8 +60,8 @@ export class ContainerAssertions {
     const records = new SdkRecords(this.log, node.name)
     try {
       const archive = await callEngine(
-        `copy ${SDK_FILE}`,
-        () => node.engine.getContainer(container).getArchive({ path: SDK_FILE }),
+        `copy ${this.file}`,
+        () => node.engine.getContainer(container).getArchive({ path: this.file }),
         [404],
       )
       if (archive === undefined) return
@@ -66,7 +69,7 @@ export class ContainerAssertions {
       const entries = extract()
       const parse = async (): Promise<void> => {
         for await (const entry of entries) {
-          if (entry.header.type !== 'file') throw new Error(`${SDK_FILE} is not a regular file`)
+          if (entry.header.type !== 'file') throw new Error(`${this.file} is not a regular file`)
           for await (const piece of entry) records.add(piece as Buffer)
         }
       }

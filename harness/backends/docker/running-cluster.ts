@@ -6,6 +6,7 @@ import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
+import { findSdkFile, hasTemplate } from '../shared/assertions/sdk-records.ts'
 import type { Engine } from '../shared/engine/engine.ts'
 import type { RunImages } from '../shared/engine/images.ts'
 import { clusterMembership, restrictToMembers } from '../shared/membership.ts'
@@ -70,6 +71,13 @@ const onHosts = <T>(
     return { names: hostNodes.map(({ name }) => name), capability: make(engine, agent, hostNodes) }
   })
 
+const createAssertions = ({ request: { system, hasAssertions }, nodes, helpers }: ClusterParts) => {
+  const all = hasTemplate(system) ? [...nodes, ...helpers] : nodes
+  return hasAssertions || hasTemplate(system)
+    ? new ContainerAssertions(all, findSdkFile(system))
+    : undefined
+}
+
 export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
   const { hosts, peers, helpers, facts, request, host, tunnel } = parts
   const { system, systemName } = request
@@ -78,7 +86,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
   const outside = new Set(parts.nodes.slice(own).map(({ name }) => name))
   const joined = new Set<string>()
   const exits = new ExitWatcher()
-  const assertions = request.hasAssertions ? new ContainerAssertions(parts.nodes) : undefined
+  const assertions = createAssertions(parts)
   const processes = restrictToMembers(createProcesses(parts, exits, assertions), outside, system)
   const containers = [...parts.nodes, ...helpers]
   const ends = [...nodes, ...helpers]

@@ -50,8 +50,8 @@ const pairs = Object.entries(systems).flatMap(([system, workloads]) =>
 
 test('every workload has a test of its prefixes', () => {
   // `commands` takes its calls from a plan and checks each answer alone. The promise table's test covers the others.
-  // No anomaly of `job-queue` or `workflows` stops a run early.
-  const others = ['log', 'objects', 'queue', 'commands', 'job-queue', 'workflows']
+  // No anomaly of `job-queue`, `workflows` or `antithesis` stops a run early.
+  const others = ['log', 'objects', 'queue', 'commands', 'job-queue', 'workflows', 'antithesis']
   const tested = [...pairs.map(([workload]) => workload), ...others]
   expect(tested.toSorted()).toEqual([...catalog.workloads.keys()].toSorted())
 })

@@ -38,6 +38,9 @@ const rules: ReadonlyMap<string, Rule> = new Map<string, Rule>([
     'run-processes': 'all',
     'run-answers': 'all',
     'run-assertions': 'all',
+    // The checkers of a test file. Those that wait for the system to settle have no verdict on a prefix.
+    invariant: 'all',
+    actions: 'all',
     linearizable: 'all',
     'linearizable-writes': 'all',
     'read-after-write': 'all',

@@ -84,9 +84,18 @@ export const assertValid = async <State, Call extends ModelCall>(
   history: Recording,
   options: CheckOptions<State, Call>,
 ): Promise<void> => {
-  const judged = await judge(history, options as CheckOptions)
-  if (judged.verdict.outcome === 'valid') return
-  throw new ConsistencyError(await withReport(toCheckResult(judged), judged, options.store))
+  const result = await checkAndReport(history, options as CheckOptions)
+  if (result.outcome !== 'valid') throw new ConsistencyError(result)
+}
+
+/** Like `check`, but saves a report unless the history is valid. @internal */
+export const checkAndReport = async (
+  history: Recording,
+  options: CheckOptions,
+): Promise<CheckResult> => {
+  const judged = await judge(history, options)
+  const result = toCheckResult(judged)
+  return result.outcome === 'valid' ? result : withReport(result, judged, options.store)
 }
 
 /**

@@ -76,6 +76,14 @@ export class ComposeProject {
     return this.environment.used
   }
 
+  /** Whether a service starts only on request. It is not validated for that, because it may never start. */
+  hasProfile(name: string): boolean {
+    const profiles = [this.sections.services[name]!.profiles ?? []].flat()
+    if (profiles.length === 0) return false
+    const active = this.environment.value('COMPOSE_PROFILES')?.split(',') ?? []
+    return !profiles.some((profile) => active.includes(String(profile)))
+  }
+
   variable(name: string): string | undefined {
     return this.environment.value(name)
   }

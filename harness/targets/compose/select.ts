@@ -17,7 +17,7 @@ export interface ServiceSelection {
 }
 
 /** The services that the user asked for, as globs over service names. */
-interface WantedServices {
+export interface WantedServices {
   readonly services: readonly string[]
   /** Defaults to `services`. */
   readonly clientServices?: readonly string[]
@@ -144,7 +144,10 @@ const refuseCycle = (
   }
 }
 
-const matchServices = (file: ComposeProject, globs: readonly string[]): readonly string[] => {
+export const matchServices = (
+  file: ComposeProject,
+  globs: readonly string[],
+): readonly string[] => {
   const found = globs.map((glob) => {
     const matches = picomatch(glob)
     const matched = file.names.filter((name) => matches(name))

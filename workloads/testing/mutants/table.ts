@@ -30,6 +30,7 @@ const stores: Readonly<Record<string, Store>> = {
   directory: objects.directories,
   file: objects.files,
   commands: objects.commands,
+  antithesis: work.templates,
   'list-append': transactions.lists,
   'rw-register': transactions.rows,
   'multi-register': transactions.registerGroups,

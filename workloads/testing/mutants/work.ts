@@ -1,4 +1,5 @@
 /** For tests: engines of batch jobs, sagas and workflows, each with a mutant for each rule. */
+import type { AntithesisCall } from '../../../checkers/data-types/antithesis.ts'
 import { TIMER_MS, type WorkflowStatus } from '../../../checkers/data-types/workflow-steps.ts'
 import {
   type Call,
@@ -119,3 +120,14 @@ export const workflows: Store<WorkflowCall> = (world, bug) =>
       ? { state: 'running', runs: status.runs }
       : status
   })
+
+export const templates: Store<AntithesisCall> = (_, bug) => {
+  const commands = ['parallel_driver_write', 'eventually_read'].map((name) => ({
+    name,
+    node: 'n1',
+  }))
+  return ({ f }) =>
+    f.includes('_')
+      ? { exitCode: Number(bug === 'command-failed'), output: '' }
+      : { template: 'main', templates: ['main'], commands }
+}

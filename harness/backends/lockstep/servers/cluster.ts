@@ -10,7 +10,7 @@ import type { Processes } from '../../../plugin/capabilities/processes.ts'
 import { CLIENTS } from '../../../plugin/capabilities/traffic.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../../cluster.ts'
 import { AssertionLog } from '../../shared/assertions/log.ts'
-import { readSdkFile, SDK_FILE } from '../../shared/assertions/sdk-records.ts'
+import { findSdkFile, hasTemplate, readSdkFile } from '../../shared/assertions/sdk-records.ts'
 import { awaitReady } from '../../shared/ready.ts'
 import type { Lockstep } from '../environment.ts'
 import { createSupervisedFaults, type SupervisedFaults } from '../faults.ts'
@@ -92,13 +92,14 @@ class ServerCluster {
 
   describeWithAssertions(): RunningCluster {
     return this.assertions.attach(this.describe(), () => {
-      for (const { name, jail } of this.nodes) this.readAssertions(name, jail)
+      for (const { name, jail } of this.all) this.readAssertions(name, jail)
     })
   }
 
   private readAssertions(node: string, { root }: Jail): void {
-    const file = this.lockstep.supervisor.toHostPath(root + SDK_FILE)
-    if (this.request.hasAssertions) readSdkFile(this.assertions, node, file)
+    const { system, hasAssertions } = this.request
+    const file = this.lockstep.supervisor.toHostPath(root + findSdkFile(system))
+    if (hasAssertions || hasTemplate(system)) readSdkFile(this.assertions, node, file)
   }
 
   private describe(): RunningCluster {

@@ -33,7 +33,10 @@ export const lockstepServerEnvironment = async (
   const hasRights = (node: string): boolean =>
     plan.jails.some(({ peer, spec }) => peer.name === node && spec.settings?.capabilities?.length)
   // A user's own clients may start programs of the project. The home folder stays at its path, because the drivers take its place.
-  const hasOwnClients = source.protocol === 'stdio' || (isUsersOwn && source.data === undefined)
+  const hasOwnClients =
+    source.protocol === 'stdio' ||
+    source.test !== undefined ||
+    (isUsersOwn && source.data === undefined)
   const { HOME: _, ...shell } = process.env
   const words = source.command?.split(/\s+/) ?? []
   const sandbox = hasOwnClients ? planProgramSandbox(words, process.cwd(), shell) : undefined

@@ -28,13 +28,15 @@ export const bundleSystem = (
   waiting: WaitOptions,
 ): Promise<string> => ensureBundle(writeEntry(main, source), waiting)
 
-const writeEntry = (main: string, { file, data, protocol }: SystemSource): string => {
+const writeEntry = (main: string, { file, data, protocol, test }: SystemSource): string => {
   const quote = JSON.stringify
-  const client = protocol && findPlugInFile('protocols', protocol)
+  const client = test ?? (protocol && findPlugInFile('protocols', protocol))
+  const importClient = test === undefined ? 'import protocol' : 'import test'
   return [
     `import { runGuest } from ${quote(main)}`,
     `import system from ${quote(file)}`,
-    ...(client ? [`import protocol from ${quote(client)}`] : []),
+    ...(client ? [`${importClient} from ${quote(client)}`] : []),
+    ...(test === undefined ? [] : ['const { protocol } = test']),
     // Workloads run outside, so the bundle needs none.
     `const catalog = { workloads: new Map(), protocols: new Map([${client ? `[${quote(protocol)}, protocol]` : ''}]) }`,
     `runGuest(system${data === undefined ? '' : `(${quote(data)}, catalog)`})`,

@@ -23,6 +23,8 @@ const shorten = (text: string): string => {
 export class AssertionLog {
   /** Is called whenever a `sometimes` or `reachable` assertion is reached. */
   onReached: (message: string) => void = () => {}
+  /** Whether a program has said that the system is ready for the commands of a test template. */
+  isSetUp = false
   private readonly expected = new Map<string, { isReached: boolean; atMs?: number }>()
   /** The messages of the assertions that have failed, by node. */
   private readonly failed = new Map<string, Set<string>>()
@@ -90,6 +92,7 @@ export class AssertionLog {
     this.failed.clear()
     this.unread.clear()
     this.failures = 0
+    this.isSetUp = false
     this.pending = []
     this.uptimeMs = () => 0
   }
@@ -110,6 +113,10 @@ export class AssertionLog {
         this.uptimeMs = () => cluster.uptimeMs() - begun
         this.watch(observe)
         return watchNodes?.(observe) ?? { stop: () => {} }
+      },
+      isSetUp: async () => {
+        await collect?.()
+        return this.isSetUp
       },
       finish: async (observe) => {
         try {

@@ -16,6 +16,15 @@ import type { AssertionLog } from './log.ts'
 /** The file in a container. It is outside the data folder, so that disk faults do not affect it. */
 export const SDK_FILE = '/schism-assertions.jsonl'
 
+/** For a test template, this is also the file to which shell scripts append: `$ANTITHESIS_OUTPUT_DIR/sdk.jsonl`. */
+export const TEMPLATE_SDK_FILE = '/schism-antithesis/sdk.jsonl'
+
+/** Whether the system's clients are the commands of a test template. Its helpers then have the file, too. */
+export const hasTemplate = ({ clients }: System): boolean => 'antithesis' in clients
+
+export const findSdkFile = (system: System): string =>
+  hasTemplate(system) ? TEMPLATE_SDK_FILE : SDK_FILE
+
 /** An empty file that every user of a container may write. */
 export const EMPTY_SDK_FILE = { to: SDK_FILE, text: '', mode: 0o666, uid: 0, gid: 0 }
 
@@ -67,6 +76,7 @@ export class SdkRecords {
   private readLine(state: 'complete' | 'perhaps torn'): void {
     const { line, log, node } = this
     this.line = Buffer.alloc(0)
+    log.isSetUp ||= line.includes('"antithesis_setup"')
     if (!line.includes('"antithesis_assert"')) return
     if (line.length >= MAX_LINE_BYTES) throw new Error(`a record of over ${MAX_LINE_BYTES} bytes`)
     // An SDK that appends continues the torn line of a killed process, so the record may begin in the middle.

@@ -10,7 +10,7 @@ export interface ArchiveEntry {
   readonly header: Partial<Header> & { readonly name: string }
   /** The local file from which the entry's content is read. */
   readonly path?: string
-  readonly text?: string
+  readonly text?: string | Buffer
 }
 
 /** Builds the tar entry, owned by root, for a local file, folder or link; undefined for a socket, pipe or device. */

@@ -1,0 +1,153 @@
+/** The `app` that a test's functions get: it finds services by name, and decides which HTTP answers are refusals. */
+import { BrokenClient, codedMessageOf, DefiniteError, Refused } from '../../base/errors.ts'
+import { suggestion } from '../../base/suggestion.ts'
+import type { Endpoint } from '../../plugin/members.ts'
+import type { Target } from '../../plugin/protocol.ts'
+import type { Random } from '../../plugin/random.ts'
+import type { App, RequestHeaders } from './types.ts'
+
+export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
+  readonly target: Target
+  /** Chooses among the containers of a service. */
+  readonly clientNumber: number
+  readonly random: Random
+}
+
+/** A server or a proxy answers so if it has given up on a request that may still run. */
+const INDEFINITE_STATUS = [408, 499]
+const MAX_QUOTE = 200
+
+const isSafe = (method: string): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method)
+
+const parseBody = (text: string, type: string | null): unknown => {
+  if (text === '') return null
+  try {
+    return JSON.parse(text)
+  } catch (error) {
+    if (type?.includes('json')) throw error
+    return text
+  }
+}
+
+/** One call of an action, a query or a hook. */
+export class AppCall {
+  readonly app: App
+  /** The steps so far that may have changed something. A refusal is certain only if there was no other. */
+  private writes = 0
+  private readonly methods = new WeakMap<Response, string>()
+
+  constructor(private readonly context: CallContext) {
+    const { random, signal, setup, client } = context
+    const send =
+      (method: string) =>
+      <T>(url: string, body?: unknown, headers?: RequestHeaders) =>
+        this.request(method, url, body, headers) as Promise<T>
+    const useClient = (): unknown => {
+      this.writes++
+      return client
+    }
+    this.app = {
+      get: (url, headers) => send('GET')(url, undefined, headers),
+      post: send('POST'),
+      put: send('PUT'),
+      patch: send('PATCH'),
+      delete: send('DELETE'),
+      fetch: (url, init) => this.fetch(String(url), init),
+      address: (service, port) => {
+        // A driver may change anything.
+        this.writes++
+        return this.findEndpoint(service, port)
+      },
+      refuse: (reason = 'refused') => {
+        throw new Refused(reason instanceof Error ? reason.message : reason)
+      },
+      random,
+      signal,
+      setup,
+      get client() {
+        return useClient()
+      },
+    }
+  }
+
+  /** Returns the body of a successful response. @throws Refused if the whole call certainly had no effect */
+  async readResponse(response: Response): Promise<unknown> {
+    const { status, ok, url, redirected, headers } = response
+    const method = this.methods.get(response)
+    const text = await response.text()
+    if (ok) return parseBody(text, headers.get('content-type'))
+    if (status === 404 && method === 'GET') return null
+    const request = `${method ?? 'the request for'} ${url && new URL(url).pathname}`
+    const answer =
+      `${request}: ${status} ${text.slice(0, MAX_QUOTE).replaceAll(/\s+/g, ' ')}`.trim()
+    const isRefusal = status >= 400 && status < 500 && !INDEFINITE_STATUS.includes(status)
+    if (isRefusal && !redirected && this.isOnlyWrite(method)) throw new Refused(answer)
+    throw new Error(answer)
+  }
+
+  /** @param method undefined for a response of the global `fetch`, whose URL has come from `address` */
+  private isOnlyWrite(method: string | undefined): boolean {
+    return this.writes <= (method === undefined || !isSafe(method) ? 1 : 0)
+  }
+
+  private async request(method: string, url: string, body: unknown, given: RequestHeaders = {}) {
+    const headers = new Headers(body === undefined ? {} : { 'content-type': 'application/json' })
+    for (const [name, value] of Object.entries(given)) headers.set(name, String(value))
+    const response = await this.fetch(url, {
+      method,
+      headers,
+      body: JSON.stringify(body) ?? null,
+      // A redirect does not say whether a write took place, and an error after it says nothing about the write.
+      redirect: isSafe(method) ? 'follow' : 'manual',
+    }).catch((error: unknown) => {
+      const isUnsent = Object(Object(error).cause).code === 'ECONNREFUSED'
+      if (!isUnsent || !this.isOnlyWrite(method)) throw error
+      throw new DefiniteError(`${method} ${url}: ${codedMessageOf(Object(error).cause)}`)
+    })
+    return this.readResponse(response)
+  }
+
+  private async fetch(url: string, init: RequestInit = {}): Promise<Response> {
+    const method = (init.method ?? 'GET').toUpperCase()
+    const resolved = this.resolve(url)
+    if (!isSafe(method)) this.writes++
+    const signal = AbortSignal.any([this.context.signal, ...(init.signal ? [init.signal] : [])])
+    const response = await fetch(resolved, { ...init, signal })
+    this.methods.set(response, method)
+    return response
+  }
+
+  private resolve(given: string): URL {
+    const base = `http://${this.context.target.node.name}`
+    const isValid = /^(\/|https?:\/\/)/.test(given) && URL.canParse(given, base)
+    if (!isValid) throw new BrokenClient(`${given}: expected /PATH or http://SERVICE/PATH`)
+    const url = new URL(given, base)
+    // The URL parser drops a port that is the scheme's default.
+    const [, written] = /^https?:\/\/[^/?#]*:(\d+)(?:[/?#]|$)/.exec(given) ?? []
+    const port = written === undefined ? undefined : Number(written)
+    const endpoint = this.findEndpoint(url.hostname, port)
+    url.hostname = endpoint.host
+    url.port = String(endpoint.port)
+    return url
+  }
+
+  private findEndpoint(service: string, port: number | undefined): Endpoint {
+    const { target, clientNumber } = this.context
+    const { containers = [] } = target
+    const wanted = service.toLowerCase()
+    const found = containers.filter(({ names }) =>
+      names.some((one) => one.toLowerCase() === wanted),
+    )
+    const own = found.find(({ node }) => node.name === target.node.name)
+    const chosen = own ?? found[clientNumber % found.length]
+    if (chosen === undefined) {
+      const known = new Set(containers.map(({ node }) => node.service ?? node.name))
+      throw new BrokenClient(`unknown service "${service}"${suggestion(service, [...known])}`)
+    }
+    const number = port ?? chosen.port
+    if (number !== undefined) return chosen.node.endpoint(number)
+    throw new BrokenClient(
+      `the service ${service} declares no port: name one, as in ${service}:8080`,
+    )
+  }
+}

@@ -1,0 +1,125 @@
+/** Which outcome a call of an action gets, against a real HTTP server. */
+import assert from 'node:assert'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { afterAll, expect, test } from 'vitest'
+import { BrokenClient } from '../../base/errors.ts'
+import type { Target } from '../../plugin/protocol.ts'
+import { outcomeOfError } from '../../run/outcomes.ts'
+import { type App, defineTest, type TestDefinition } from './index.ts'
+
+/** Answers `/STATUS` with that status, and with what it has received. */
+const server = createServer(async (request, response) => {
+  if (request.url === '/reset') return void request.socket.destroy()
+  const { method, headers } = request
+  response.writeHead(Number(request.url!.slice(1)), { location: '/404' })
+  response.end(JSON.stringify({ method, body: await text(request), key: headers.key }))
+})
+await once(server.listen(0, '127.0.0.1'), 'listening')
+afterAll(() => void server.close().closeAllConnections())
+
+const { port } = server.address() as AddressInfo
+const createNode = (name: string) => ({
+  name,
+  role: 'server',
+  serves: true,
+  address: '127.0.0.1',
+  endpoint: (port: number) => ({ host: '127.0.0.1', port }),
+})
+const target = {
+  node: createNode('api'),
+  setup: { seed: 1, setup: { token: 'abc' } },
+  containers: [
+    { node: createNode('api'), names: ['api'], port },
+    { node: createNode('down'), names: ['down'], port: 2 },
+    { node: createNode('worker'), names: ['worker'], port: undefined },
+  ],
+} as unknown as Target
+
+const open = (act: (app: App) => unknown, more: Partial<TestDefinition> = {}) =>
+  defineTest({ compose: 'c.yaml', actions: { act }, ...more }).protocol.clients.action!(target)
+
+const call = async (act: (app: App) => unknown) =>
+  (await open(act)).invoke({ f: 'act', value: 1 }, new AbortController().signal)
+
+const classify = (act: (app: App) => unknown) =>
+  call(act).then(
+    () => 'ok',
+    (error) => outcomeOfError({ safe: new Set() }, { f: 'act', value: 1 }, error).type,
+  )
+
+test('a request has its body as JSON and its own headers, and returns the parsed answer', async () => {
+  const sent = await call((app) => app.post('/201', { a: 1 }, { key: Object(app.setup).token }))
+  expect(sent).toEqual({ method: 'POST', body: '{"a":1}', key: 'abc' })
+  expect(await call((app) => app.get(`http://api:${port}/404`))).toBe(null)
+  expect(await call((app) => app.fetch('http://api/200', { method: 'PUT' }))).toEqual({
+    method: 'PUT',
+    body: '',
+  })
+})
+
+test.each<[string, string, (app: App) => unknown]>([
+  ['409', 'fail', (app) => app.post('/409')],
+  ['404 for a write', 'fail', (app) => app.delete('/404')],
+  ['a read and then 409', 'fail', (app) => app.get('/200').then(() => app.post('/409'))],
+  ['a returned response with 409', 'fail', (app) => app.fetch('/409', { method: 'POST' })],
+  ['a refused connection', 'fail', (app) => app.post('http://down/200')],
+  ['its own refusal', 'fail', (app) => app.refuse('sold out')],
+  ['500', 'info', (app) => app.post('/500')],
+  ['408', 'info', (app) => app.post('/408')],
+  ['a reset', 'info', (app) => app.post('/reset')],
+  ['a redirect of a write', 'info', (app) => app.post('/303')],
+  ['a followed redirect of a write', 'info', (app) => app.fetch('/303', { method: 'POST' })],
+  ['a write and then 409', 'info', (app) => app.post('/200').then(() => app.post('/409'))],
+  [
+    'a write and then a read with 403',
+    'info',
+    (app) => app.post('/200').then(() => app.get('/403')),
+  ],
+  [
+    'a write and then a refused connection',
+    'info',
+    (app) => app.post('/200').then(() => app.get('http://down/')),
+  ],
+  ['a driver and then 409', 'info', (app) => app.client ?? app.post('/409')],
+  ['any other error', 'info', () => JSON.parse('<html>')],
+])('an action with %s completes as %s', async (_, type, act) => {
+  expect(await classify(act)).toBe(type)
+})
+
+test.each<[string, (app: App) => unknown]>([
+  ['unknown service "apl"', (app) => app.get('http://apl/200')],
+  ['unknown service "localhost"', (app) => app.get('http://localhost:3000/')],
+  ['expected /PATH or http://SERVICE/PATH', (app) => app.get('orders')],
+  ['the service worker declares no port', (app) => app.address('worker')],
+  ['expected a result that is JSON', () => globalThis],
+])('a mistake in the test ends the run: %s', async (message, act) => {
+  await expect(call(act)).rejects.toThrow(message)
+  await expect(call(act)).rejects.toBeInstanceOf(BrokenClient)
+})
+
+test('a failed assertion becomes the result, and values that JSON lacks stay visible', async () => {
+  expect(await call(() => assert.equal(1, 2))).toEqual({ $assertion: '1 == 2' })
+  expect(await call(() => expect(1).toBe(2))).toHaveProperty('$assertion')
+  expect(await call(() => [Number.NaN, 2n, new Set([1]), new Map([['a', 1]])])).toEqual([
+    'NaN',
+    '2',
+    [1],
+    { a: 1 },
+  ])
+})
+
+test('a client has its own connection, which is closed with it', async () => {
+  const connection = { isOpen: true, end: () => Object.assign(connection, { isOpen: false }) }
+  const client = await open((app) => app.client === connection, { connect: () => connection })
+  expect(await client.invoke({ f: 'act', value: 1 }, new AbortController().signal)).toBe(true)
+  await client.close()
+  expect(connection.isOpen).toBe(false)
+})
+
+test('the random values of an action depend only on the seed', async () => {
+  const draw = () => call(({ random }) => [random.float(), random.float()])
+  expect(await draw()).toEqual(await draw())
+})

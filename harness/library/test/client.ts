@@ -1,0 +1,142 @@
+/** Runs a test's actions and queries as the clients of a run. On virtual time, this code runs under the supervisor. */
+import { FAILED_ASSERTION } from '../../../checkers/data-types/invariants/calls.ts'
+import type { Json } from '../../../checkers/shared/fault-events.ts'
+import { BrokenClient, DefiniteError, messageOf } from '../../base/errors.ts'
+import { random } from '../../base/random.ts'
+import type { Client } from '../../plugin/client.ts'
+import type { Protocol, Target } from '../../plugin/protocol.ts'
+import { noClient } from '../../targets/no-client.ts'
+import { AppCall, type CallContext } from './app.ts'
+import type { App, TestDefinition } from './types.ts'
+
+/** The data type of a test's calls. Each test defines their form. */
+export const ACTIONS = 'action'
+
+const SETUP_MS = 120_000
+const READY_MS = 5000
+
+/** Whether the error comes from `node:assert`, from Chai's or Vitest's `expect`, or from Jest's. */
+export const isAssertionError = (error: unknown): boolean =>
+  error instanceof Error && (error.name === 'AssertionError' || 'matcherResult' in error)
+
+/** Converts a value to JSON, as the history stores it. @throws if it has a cycle */
+export const toJson = (value: unknown): Json =>
+  JSON.parse(
+    JSON.stringify(value, (_, part: unknown) => {
+      if (part instanceof Set) return [...part]
+      if (part instanceof Map) return Object.fromEntries(part)
+      // JSON would turn NaN into null, which may look like a right answer.
+      const isOdd = typeof part === 'bigint' || (typeof part === 'number' && !Number.isFinite(part))
+      return isOdd ? String(part) : part
+    }) ?? 'null',
+  )
+
+/** Runs a function of the test. `place` names it in errors. */
+const perform = async <T>(place: string, context: CallContext, work: (app: App) => T) => {
+  const call = new AppCall(context)
+  try {
+    const result = await work(call.app)
+    return result instanceof Response ? await call.readResponse(result) : result
+  } catch (error) {
+    if (error instanceof ReferenceError || error instanceof BrokenClient)
+      throw new BrokenClient(`${place}: ${error.message}`)
+    // `fetch` says only "fetch failed".
+    if (!(error instanceof TypeError) || error.cause === undefined) throw error
+    throw new Error(`${error.message}: ${messageOf(error.cause)}`)
+  }
+}
+
+const requireJson = (place: string, result: unknown): Json => {
+  try {
+    return toJson(result)
+  } catch (error) {
+    throw new BrokenClient(`${place}: expected a result that is JSON: ${messageOf(error)}`)
+  }
+}
+
+const disconnect = async (client: unknown): Promise<void> => {
+  const methods = Object(client)
+  const name = ['close', 'end', 'disconnect', 'destroy'].find(
+    (one) => typeof methods[one] === 'function',
+  )
+  if (name !== undefined) await methods[name]()
+}
+
+/** What all clients of a run share. */
+type RunState = { readonly seed: number; readonly setup: Json }
+
+class TestClients {
+  private opened = 0
+
+  constructor(private readonly test: TestDefinition) {}
+
+  async ready(target: Target, signal: AbortSignal): Promise<void> {
+    await noClient.ready(target, signal)
+    const either = AbortSignal.any([signal, AbortSignal.timeout(READY_MS)])
+    const context = this.describeHook(target, either, 0)
+    const result = await perform('ready', context, (app) => this.test.ready?.(app))
+    if (result === false) throw new Error('the function "ready" of the test returned false')
+  }
+
+  async setUp(target: Target, seed: number, signal: AbortSignal): Promise<RunState> {
+    this.opened = 0
+    const either = AbortSignal.any([signal, AbortSignal.timeout(SETUP_MS)])
+    const context = this.describeHook(target, either, seed)
+    const result = await perform('setup', context, (app) => this.test.setup?.(app)).catch(
+      (error: unknown) => {
+        throw error instanceof DefiniteError && 'value' in error
+          ? new Error(`${error.value}`)
+          : error
+      },
+    )
+    return { seed, setup: requireJson('setup', result) }
+  }
+
+  async open(target: Target): Promise<Client> {
+    const { seed, setup } = target.setup as RunState
+    const clientNumber = this.opened++
+    const stream = random(seed).fork(`client ${clientNumber}`)
+    const signal = AbortSignal.timeout(target.timeoutMs ?? READY_MS)
+    const shared = { target, clientNumber, random: stream, setup, signal, client: undefined }
+    const client = await perform('connect', shared, (app) => this.test.connect?.(app))
+    // Drivers emit an error when a fault cuts an idle connection. Without a listener, that would end the process.
+    Object(client).on?.('error', () => {})
+    return {
+      invoke: (call, signal) => this.invoke(call.f, call.value, { ...shared, client, signal }),
+      close: () => disconnect(client),
+    }
+  }
+
+  private async invoke(name: string, input: unknown, context: CallContext): Promise<Json> {
+    const { actions, invariants = {} } = this.test
+    const action = Object.hasOwn(actions, name) ? actions[name] : invariants[name]?.query
+    if (action === undefined) throw new BrokenClient(`the test has no action "${name}"`)
+    const work = (app: App): unknown =>
+      typeof action === 'function' ? action(app, input as number) : action.run(app, input)
+    try {
+      return requireJson(`"${name}"`, await perform(`"${name}"`, context, work))
+    } catch (error) {
+      if (!isAssertionError(error)) throw error
+      return { [FAILED_ASSERTION]: messageOf(error) || 'an assertion failed' }
+    }
+  }
+
+  private describeHook(target: Target, signal: AbortSignal, seed: number): CallContext {
+    return { target, signal, clientNumber: 0, random: random(seed), setup: null, client: undefined }
+  }
+}
+
+export const createTestProtocol = (test: TestDefinition): Protocol => {
+  const clients = new TestClients(test)
+  return {
+    summary: 'the actions of a test file',
+    runs: 'actions',
+    clients: { [ACTIONS]: (target) => clients.open(target) },
+    claims: () => ({ [ACTIONS]: { model: 'invariants', says: 'those of the test file' } }),
+    ready: (target, signal) => clients.ready(target, signal),
+    setUp: async ({ contexts, seed }, signal) => ({
+      definitions: {},
+      state: await clients.setUp(contexts[0] as Target, seed, signal),
+    }),
+  }
+}

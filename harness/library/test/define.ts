@@ -1,0 +1,163 @@
+/** Validates a test, and turns it into the parts that the engine knows: a workload, a client, and the services of a compose file. */
+import { type OptionDeclaration, parseOption } from '../../../checkers/core/options.ts'
+import { defined } from '../../../results/defined.ts'
+import { parseParameter, type RunParameters } from '../../../results/run-parameters.ts'
+import { asDefinition } from '../../base/define.ts'
+import { UsageError } from '../../base/errors.ts'
+import { suggestion } from '../../base/suggestion.ts'
+import type { Test } from '../../plugin/test.ts'
+import { ACTIONS, createTestProtocol } from './client.ts'
+import type { TestDefinition } from './types.ts'
+import { describeAction, planTest } from './workload.ts'
+
+const LISTS = [
+  'services',
+  'clientServices',
+  'envFiles',
+  'allowCapabilities',
+  'allowMounts',
+] as const
+const HOOKS = ['ready', 'setup', 'connect'] as const
+const PARAMETERS = {
+  faults: 'faults',
+  timeLimit: 'timeLimitS',
+  rate: 'rate',
+  concurrency: 'concurrency',
+  operationTimeout: 'operationTimeoutMs',
+} as const
+const FIELDS = [
+  ...['compose', 'name', 'actions', 'invariants', 'settle'],
+  ...LISTS,
+  ...HOOKS,
+  ...Object.keys(PARAMETERS),
+]
+
+const settleOption = {
+  type: 'duration',
+  summary: 'how long the application may go without progress after the last fault',
+  unit: 'ms',
+  min: 100,
+  max: 3_600_000,
+  default: 30_000,
+} as const satisfies OptionDeclaration
+
+const describe = (found: unknown): string =>
+  typeof found === 'function' ? 'a function' : (JSON.stringify(found) ?? 'nothing')
+
+const expect = (isRight: boolean, place: string, expected: string, found: unknown): void => {
+  if (!isRight) throw new UsageError(`${place}: expected ${expected}, found ${describe(found)}`)
+}
+
+const refuseUnknown = (prefix: string, given: object, known: readonly string[]): void => {
+  const name = Object.keys(given).find((one) => !known.includes(one))
+  if (name !== undefined)
+    throw new UsageError(`${prefix}unknown field "${name}"${suggestion(name, known)}`)
+}
+
+const isRecord = (found: unknown): found is object =>
+  typeof found === 'object' && found !== null && !Array.isArray(found)
+
+const isTexts = (found: unknown): boolean =>
+  Array.isArray(found) && found.every((one) => typeof one === 'string')
+
+const checkFields = (test: TestDefinition): void => {
+  expect(isRecord(test), 'defineTest', 'an object', test)
+  refuseUnknown('', test, FIELDS)
+  const files = [test.compose].flat()
+  expect(isTexts(files) && files.length > 0, 'compose', 'the path of a file', test.compose)
+  for (const field of LISTS)
+    expect(isTexts(test[field] ?? []), field, 'a list of names', test[field])
+  for (const hook of HOOKS)
+    expect(['function', 'undefined'].includes(typeof test[hook]), hook, 'a function', test[hook])
+  const { name = 'name' } = test
+  expect(/^[a-z0-9][a-z0-9_-]*$/.test(name), 'name', 'lowercase letters, digits, - and _', name)
+}
+
+const checkActions = ({ actions }: TestDefinition): void => {
+  expect(isRecord(actions) && Object.keys(actions).length > 0, 'actions', 'at least one', actions)
+  for (const [name, action] of Object.entries(actions)) {
+    if (typeof action === 'function') continue
+    const place = `actions.${name}`
+    expect(typeof action?.run === 'function', place, 'a function, or { input, run }', action)
+    refuseUnknown(`${place}: `, action, ['input', 'run', 'weight', 'readOnly'])
+    const { input, weight = 1 } = action
+    expect(
+      !('input' in action) || typeof input === 'function',
+      `${place}.input`,
+      'a function',
+      input,
+    )
+    expect(Number.isFinite(weight) && weight > 0, `${place}.weight`, 'a positive number', weight)
+  }
+}
+
+const checkInvariants = ({ actions, invariants = {} }: TestDefinition): void => {
+  expect(isRecord(invariants), 'invariants', 'invariants by their names', invariants)
+  for (const [name, invariant] of Object.entries(invariants)) {
+    const place = `invariant "${name}"`
+    const isInvariant = typeof invariant?.createChecker === 'function'
+    expect(isInvariant, place, 'always(…), eventually(…) or another invariant', invariant)
+    if (Object.hasOwn(actions, name)) throw new UsageError(`${place}: an action has the same name`)
+    const unknown = invariant.actions.find((action) => !Object.hasOwn(actions, action))
+    if (unknown !== undefined)
+      throw new UsageError(
+        `${place}: unknown action "${unknown}"${suggestion(unknown, Object.keys(actions))}`,
+      )
+  }
+}
+
+const requireValue = <T>(field: string, parsed: { value: T } | { problem: string }): T => {
+  if ('problem' in parsed) throw new UsageError(`${field}: ${parsed.problem}`)
+  return parsed.value
+}
+
+const readParameters = (test: TestDefinition): Partial<RunParameters> =>
+  Object.fromEntries(
+    Object.entries(PARAMETERS).flatMap(([field, name]) => {
+      const given = test[field as keyof typeof PARAMETERS]
+      if (given === undefined) return []
+      return [[name, requireValue(field, parseParameter(name, String(given)))]]
+    }),
+  )
+
+/**
+ * Declares a test of your application: its compose file, what clients do, and what must hold. As the default export of a file
+ * named `NAME.schism.ts` or `NAME.schism.js`, it runs with `schism test`. See `docs/guides/applications.md`.
+ * @throws UsageError that names the wrong field
+ * @example
+ * ```ts
+ * import { conserved, defineTest } from 'schism/test'
+ *
+ * export default defineTest({
+ *   compose: 'compose.yaml',
+ *   actions: {
+ *     transfer: {
+ *       input: ({ random }) => ({ from: random.int(0, 2), to: random.int(0, 2), amount: random.int(1, 20) }),
+ *       run: (app, transfer) => app.post('/transfers', transfer),
+ *     },
+ *   },
+ *   invariants: { 'the balances add up to 300': conserved((app) => app.get('/accounts'), 300) },
+ * })
+ * ```
+ */
+export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
+  definition: TestDefinition<Inputs, Setup, Client>,
+): Test => {
+  const test = definition as unknown as TestDefinition
+  for (const check of [checkFields, checkActions, checkInvariants]) check(test)
+  const { compose, name, actions, invariants = {}, settle } = test
+  const settleMs = settle && requireValue('settle', parseOption(settleOption, String(settle)))
+  const readOnly = Object.keys(actions).filter((f) => 'readOnly' in describeAction(actions[f]!))
+  const lists = Object.fromEntries(LISTS.map((field) => [field, test[field]]))
+  return asDefinition<Test>('test', {
+    summary: 'the actions of a test file',
+    client: ACTIONS,
+    safe: [...readOnly.filter((f) => Object(actions[f]).readOnly), ...Object.keys(invariants)],
+    promises: { invariants: ['invariants'] },
+    options: { settle: { ...settleOption, default: settleMs || settleOption.default } },
+    plan: ({ random, options }) => planTest(test, random, Number(options.settle)),
+    services: { compose: [compose].flat(), ...defined({ ...lists, name }) },
+    parameters: readParameters(test),
+    protocol: createTestProtocol(test),
+  })
+}

@@ -1,0 +1,26 @@
+/** `schism/test`: a test of your own application in one file. See docs/guides/applications.md. */
+export type { ActionCall } from '../../../checkers/data-types/invariants/calls.ts'
+export type { CheckContext } from '../../../checkers/data-types/invariants/conditions.ts'
+export { defineTest } from './define.ts'
+export {
+  agree,
+  always,
+  type Check,
+  conserved,
+  eventually,
+  exactlyOnce,
+  idempotent,
+  type KeyOf,
+  linearizable,
+} from './invariants.ts'
+export type {
+  Action,
+  App,
+  Duration,
+  InputContext,
+  Invariant,
+  Query,
+  RequestHeaders,
+  Send,
+  TestDefinition,
+} from './types.ts'

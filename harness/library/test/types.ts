@@ -1,0 +1,144 @@
+/** The public types of `schism/test`. */
+import type { Checker } from '../../../checkers/core/checker.ts'
+import type { Operation } from '../../../checkers/core/history/history.ts'
+import type { ActionCall } from '../../../checkers/data-types/invariants/calls.ts'
+import type { InvariantContext } from '../../../checkers/data-types/invariants/conditions.ts'
+import type { Endpoint } from '../../plugin/members.ts'
+import type { Random } from '../../plugin/random.ts'
+
+export type RequestHeaders = Readonly<Record<string, string | number>>
+
+/** Sends `body` as JSON. */
+export type Send = <T = unknown>(
+  url: string,
+  body?: unknown,
+  headers?: RequestHeaders,
+) => Promise<T>
+
+/**
+ * The running application, as one client sees it.
+ *
+ * A URL names a service as its host, such as `http://payments:9000/charges`. The port may be left out if it is the service's
+ * first. A bare path, such as `/orders`, goes to the client's own service.
+ *
+ * `get`, `post`, `put`, `patch` and `delete` return the body, parsed if it is JSON. They throw for any status but 2xx, and so
+ * end the action: 4xx as refused, and everything else with an unknown outcome. `get` returns null for 404.
+ */
+export interface App<Setup = unknown, Client = unknown> {
+  get<T = unknown>(url: string, headers?: RequestHeaders): Promise<T>
+  readonly post: Send
+  readonly put: Send
+  readonly patch: Send
+  readonly delete: Send
+  /** The standard `fetch`, with the URLs of `get` and the call's timeout. An action may return the response as it is. */
+  fetch(url: string | URL, init?: RequestInit): Promise<Response>
+  /** Where a driver reaches a service, or one container such as `api-2`. @param port default: the service's first */
+  address(service: string, port?: number): Endpoint
+  /** Ends the action as refused. Call it only if the action certainly had no effect, and never will. */
+  refuse(reason?: unknown): never
+  /** Random values from the run's seed. The history does not show them, so draw what invariants need in `input`. */
+  readonly random: Random
+  /** Aborts when the call times out. */
+  readonly signal: AbortSignal
+  /** What the test's `setup` has returned. */
+  readonly setup: Setup
+  /** What the test's `connect` has returned for this client. */
+  readonly client: Client
+}
+
+export interface InputContext {
+  readonly random: Random
+  /** A number that no other call of the run gets. It counts up from 1. */
+  readonly id: number
+  /** The calls that have ended so far, for inputs that refer to an earlier result. */
+  readonly calls: readonly ActionCall[]
+}
+
+/**
+ * Something that clients do. It succeeds if it returns, and its result must be JSON. If it throws, its outcome is unknown,
+ * unless it was refused (see `App`). A failed assertion of `node:assert` or `expect` in it is a violation.
+ *
+ * A plain function gets the call's `id` as its input.
+ */
+export type Action<Input = unknown, Setup = unknown, Client = unknown> =
+  | ((app: App<Setup, Client>, id: number) => unknown)
+  | {
+      /** Draws the input, as JSON. The history records it before the call, so it is known even if no answer comes. */
+      input?(context: InputContext): Input
+      run(app: App<Setup, Client>, input: NoInfer<Input>): unknown
+      /** How often it is called, relative to the others. Default: 1. */
+      readonly weight?: number
+      /** Set if it changes nothing. A call without an answer then counts as refused, which makes checks faster. */
+      readonly readOnly?: boolean
+    }
+
+/** Asks the application something without changing it, and returns JSON. If it throws, schism ignores this attempt. */
+export type Query<Value = unknown, Setup = unknown, Client = unknown> = (
+  app: App<Setup, Client>,
+) => Value | Promise<Value>
+
+/** A rule of a test. `always`, `eventually`, `conserved`, `exactlyOnce`, `idempotent`, `agree` and `linearizable` create one. */
+export interface Invariant<Setup = unknown, Client = unknown> {
+  /** Its calls are operations of the history, under the invariant's name. */
+  readonly query?: Query<unknown, Setup, Client>
+  /** The actions that it names. */
+  readonly actions: readonly string[]
+  /** Set if clients must repeat some calls of those actions. */
+  readonly needsRetries?: true
+  /** Present if the query runs only at the end of a run, until the system has settled. */
+  readonly settling?: {
+    holds(answer: Operation, calls: readonly Operation[]): boolean
+    /** Picks the part of an answer that shows progress. Default: all of it. */
+    progress?(value: unknown, calls: readonly Operation[]): unknown
+  }
+  createChecker(context: InvariantContext): Checker
+}
+
+/** Seconds, or a text such as `'90s'`, `'500ms'` or `'5m'`. */
+export type Duration = number | string
+
+/** A test of an application. Paths are relative to the test's file. */
+export interface TestDefinition<
+  Inputs = Record<string, unknown>,
+  Setup = unknown,
+  Client = unknown,
+> {
+  /** The compose file or the Kubernetes manifests. Later files override earlier ones. */
+  readonly compose: string | readonly string[]
+  /** The services whose processes take faults. Default: all but the databases. The links of all services take faults. */
+  readonly services?: readonly string[]
+  /** The services that a bare path goes to. Default: the first application with a published port. */
+  readonly clientServices?: readonly string[]
+  /** Files with variables, instead of `.env`. */
+  readonly envFiles?: readonly string[]
+  /** As `--allow-capability`. */
+  readonly allowCapabilities?: readonly string[]
+  /** As `--allow-mount`. */
+  readonly allowMounts?: readonly string[]
+  /** The name in results. Default: the compose project's. */
+  readonly name?: string
+  /** Throws until the application serves. By default, it is ready when its health checks pass and its port is open. */
+  ready?(app: App): unknown
+  /** Runs once, before all actions and faults. It may return JSON, such as a token. */
+  setup?(app: App): Setup | Promise<Setup>
+  /**
+   * Opens a driver's connection or a session for one client. After an error, schism calls the result's `close`, `end`,
+   * `disconnect` or `destroy`, and connects again.
+   */
+  connect?(app: App<Setup>): Client | Promise<Client>
+  readonly actions: { readonly [Name in keyof Inputs]: Action<Inputs[Name], Setup, Client> }
+  /** By names that read as a sentence, such as `'no order is charged twice'`. */
+  readonly invariants?: Readonly<Record<string, Invariant<Setup, Client>>>
+  /** As `--faults`, such as `['kill', 'slow:api-db:100ms']`. Default: partition, slow, pause and kill; in a hunt, all. */
+  readonly faults?: readonly string[]
+  /** Default: 30 s. */
+  readonly timeLimit?: Duration
+  /** Calls per second, for all clients together. Default: 50. */
+  readonly rate?: number
+  /** The number of clients. Default: 10. */
+  readonly concurrency?: number
+  /** After this time, the outcome of a call is unknown. Default: 3 s. */
+  readonly operationTimeout?: Duration
+  /** How long the application may go without progress after the last fault. Allow more than its slowest retry. Default: 30 s. */
+  readonly settle?: Duration
+}

@@ -1,0 +1,192 @@
+/** The workload of a test: it draws calls of the actions and queries, and asks the final queries until the system has settled. */
+import type { Call, HistoryEvent, Operation } from '../../../checkers/core/history/history.ts'
+import { NotInModel } from '../../../checkers/core/model.ts'
+import { createActionsChecker } from '../../../checkers/data-types/invariants/actions.ts'
+import { type ActionCall, toActionCall } from '../../../checkers/data-types/invariants/calls.ts'
+import { measureUnchangedMs } from '../../../checkers/data-types/invariants/settling.ts'
+import { createStatsChecker } from '../../../checkers/run/stats.ts'
+import { INVARIANT_PREFIX } from '../../../results/rules.ts'
+import { milliseconds } from '../../base/clock.ts'
+import { messageOf, UsageError } from '../../base/errors.ts'
+import type { Generator } from '../../plugin/generator.ts'
+import type { Random } from '../../plugin/random.ts'
+import type { Plan } from '../../plugin/workload.ts'
+import { later, once, sequence } from '../../run/generators/index.ts'
+import { toJson } from './client.ts'
+import type { Action, InputContext, Invariant, TestDefinition } from './types.ts'
+
+/** The share of calls that repeat a recent one, for an action whose retries an invariant judges. */
+const RETRY_SHARE = 0.25
+const RECENT_CALLS = 4
+/** An invariant must hold this long at the end of a run, because a late retry can still break it. */
+const STABLE_MS = 2000
+/** A system that still makes progress gets this many settling times. */
+const MAX_SETTLING_TIMES = 10
+const POLL_MS = 500
+
+/** The operations that have ended so far. */
+class Journal {
+  readonly actions: Operation[] = []
+  readonly calls: ActionCall[] = []
+  /** The answers to queries since the final phase began. */
+  answers: Operation[] = []
+  private readonly open = new Map<HistoryEvent['process'], HistoryEvent>()
+
+  constructor(private readonly test: TestDefinition) {}
+
+  observe(event: HistoryEvent): void {
+    if (event.type === 'invoke') return void this.open.set(event.process, event)
+    const operation = {
+      invoke: this.open.get(event.process)!,
+      completion: event,
+      outcome: event.type,
+    }
+    this.open.delete(event.process)
+    if (Object.hasOwn(this.test.actions, event.f)) {
+      this.actions.push(operation)
+      this.calls.push(toActionCall(operation))
+    } else if (event.type === 'ok') this.answers.push(operation)
+  }
+}
+
+interface Source {
+  readonly f: string
+  readonly weight: number
+  readonly isRetried: boolean
+  input(context: InputContext): unknown
+}
+
+export const describeAction = (action: Action) =>
+  typeof action === 'function' ? { run: action } : action
+
+const listSources = ({ actions, invariants = {} }: TestDefinition): readonly Source[] => {
+  const retried = Object.values(invariants).flatMap((one) => (one.needsRetries ? one.actions : []))
+  return [
+    ...Object.entries(actions).map(([f, action]) => ({
+      weight: 1,
+      input: ({ id }: InputContext): unknown => id,
+      ...describeAction(action),
+      f,
+      isRetried: retried.includes(f),
+    })),
+    ...Object.entries(invariants).flatMap(([f, { query, settling }]) =>
+      query && !settling ? [{ f, weight: 1, isRetried: false, input: () => null }] : [],
+    ),
+  ]
+}
+
+interface DrawState {
+  readonly id: number
+  readonly recent: readonly Call[]
+  /** Calls with an unknown outcome, which a real client would send again. */
+  readonly unanswered: readonly Call[]
+}
+
+const drawInput = (source: Source, context: InputContext): unknown => {
+  try {
+    const input = source.input(context)
+    if (input instanceof Promise) throw new Error('it returned a promise, expected the input')
+    return toJson(input)
+  } catch (error) {
+    throw new UsageError(`actions.${source.f}.input: ${messageOf(error)}`)
+  }
+}
+
+const generateCalls = (sources: readonly Source[], seed: Random, journal: Journal): Generator => {
+  const ends = sources.map((_, at) =>
+    sources.slice(0, at + 1).reduce((sum, { weight }) => sum + weight, 0),
+  )
+  const draw = ({ id, recent, unanswered }: DrawState): readonly [Call, DrawState] => {
+    const random = seed.fork(String(id))
+    const point = random.float() * ends.at(-1)!
+    const source = sources[ends.findIndex((end) => point < end)]!
+    const isSame = ({ f }: Call): boolean => f === source.f
+    const earlier = recent.filter(isSame)
+    if (earlier.length > 0 && random.float() < RETRY_SHARE) {
+      const call = unanswered.find(isSame) ?? random.pick(earlier)
+      return [call, { id: id + 1, recent, unanswered: unanswered.filter((one) => one !== call) }]
+    }
+    const call = { f: source.f, value: drawInput(source, { random, id, calls: journal.calls }) }
+    const oldest = earlier.at(-RECENT_CALLS)
+    const kept = source.isRetried ? [...recent.filter((one) => one !== oldest), call] : recent
+    return [call, { id: id + 1, recent: kept, unanswered }]
+  }
+  const from = (state: DrawState): Generator => ({
+    step({ free: [thread], time }) {
+      if (thread === undefined) return { kind: 'pending', next: this }
+      const [call, next] = draw(state)
+      return { kind: 'call', call, at: time, thread, next: from(next) }
+    },
+    update(_, { type, f, value }) {
+      if (type !== 'info' || !state.recent.some((call) => call.f === f)) return this
+      return from({ ...state, unanswered: [...state.unanswered, { f, value }] })
+    },
+  })
+  return from({ id: 1, recent: [], unanswered: [] })
+}
+
+/** Whether more answers could change an invariant's verdict. */
+const needsAnswer = (
+  [name, { settling }]: readonly [string, Invariant],
+  { actions, answers: all }: Journal,
+  waitedMs: number,
+  settleMs: number,
+): boolean => {
+  const answers = all.filter(({ invoke }) => invoke.f === name)
+  const last = answers.at(-1)
+  if (last === undefined) return waitedMs < settleMs
+  if (settling === undefined || waitedMs >= MAX_SETTLING_TIMES * settleMs) return false
+  try {
+    const first = answers[answers.findLastIndex((one) => !settling.holds(one, actions)) + 1]
+    if (first !== undefined)
+      return last.invoke.time - first.invoke.time < milliseconds(Math.min(STABLE_MS, settleMs))
+    const { progress = (value) => value } = settling
+    return measureUnchangedMs(answers, (value) => progress(value, actions)) < settleMs
+  } catch (error) {
+    // The checker reports why the answer cannot be judged.
+    if (error instanceof NotInModel) return false
+    throw error
+  }
+}
+
+/** Asks the queries in rounds. A round begins when the one before has ended. */
+const generateFinalQueries = (test: TestDefinition, journal: Journal, settleMs: number) => {
+  const queries = Object.entries(test.invariants ?? {}).filter(([, { query }]) => query)
+  const round = (begun?: number): Generator => ({
+    step(context) {
+      if (context.free.length < context.threads.length) return { kind: 'pending', next: this }
+      const waitedMs = (context.time - (begun ?? context.time)) / 1e6
+      const open = queries.filter((one) => needsAnswer(one, journal, waitedMs, settleMs))
+      if (open.length === 0) return { kind: 'done' }
+      // An invariant that holds is asked again while others do not, because the system has not settled yet.
+      const asked = queries.filter((one) => open.includes(one) || one[1].settling)
+      const calls = sequence(...asked.map(([f]) => once<Call>({ f, value: null })))
+      const paced = begun === undefined ? calls : later(milliseconds(POLL_MS), calls)
+      return sequence(paced, round(begun ?? context.time)).step(context)
+    },
+    update() {
+      return this
+    },
+  })
+  journal.answers = []
+  return round()
+}
+
+export const planTest = (test: TestDefinition, random: Random, settleMs: number): Plan => {
+  const journal = new Journal(test)
+  const actions = Object.keys(test.actions)
+  const invariants = Object.entries(test.invariants ?? {}).map(([name, invariant]) => [
+    INVARIANT_PREFIX + name,
+    invariant.createChecker({ name, actions, settleMs }),
+  ])
+  return {
+    generator: generateCalls(listSources(test), random, journal),
+    observe: (event) => journal.observe(event),
+    final: () => generateFinalQueries(test, journal, settleMs),
+    checkers: {
+      ...Object.fromEntries(invariants),
+      actions: createActionsChecker(actions),
+      stats: createStatsChecker({ needs: [] }),
+    },
+  }
+}

@@ -1,0 +1,14 @@
+/** A user's test of an application, as `defineTest` of `schism/test` returns it. */
+import type { RunParameters } from '../../results/run-parameters.ts'
+import type { ComposeSystem } from '../../results/user-system.ts'
+import type { Protocol } from './protocol.ts'
+import type { Workload } from './workload.ts'
+
+/** A workload that brings its own system and client. */
+export interface Test extends Workload {
+  /** Its paths are relative to the test's file. */
+  readonly services: Pick<ComposeSystem, 'compose'> & Partial<ComposeSystem>
+  /** The parameters that the file sets. The command line overrides them. */
+  readonly parameters: Partial<RunParameters>
+  readonly protocol: Protocol
+}

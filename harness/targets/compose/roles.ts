@@ -1,0 +1,87 @@
+/** Tells the applications of a compose file from their databases, so that a test needs no list of services. */
+import { posix } from 'node:path'
+import type { Protocol } from '../../plugin/protocol.ts'
+import type { ComposeProject } from './read.ts'
+import { matchServices, type WantedServices } from './select.ts'
+import { listTcpPorts } from './spec.ts'
+
+/** `job`: another service waits for its end. `idle`: it only holds commands. `optional`: it starts only with a profile. */
+export type ServiceRole = 'application' | 'database' | 'job' | 'idle' | 'optional'
+
+/** Matches the names of images and programs of databases, caches and brokers. */
+const DATABASE = new RegExp(
+  `^(${[
+    'postgres(ql)?|postgis|pgvector|timescaledb|pgbouncer|cockroach|yugabyte|mysqld?|mariadbd?|percona|mssql|clickhouse',
+    'redis|redis-stack|valkey|keydb|dragonfly|memcached|mongod?|mongodb|cassandra|scylla|couchdb|neo4j|influxdb|dynamodb-local',
+    'elasticsearch|opensearch|meilisearch|qdrant|etcd|consul|zookeeper|(cp-)?kafka|redpanda|rabbitmq|nats|mosquitto|minio|localstack',
+  ].join('|')})(-server)?$`,
+)
+const DATABASE_PORTS = [
+  1433, 2181, 2379, 3306, 4222, 5432, 5672, 6379, 9042, 9092, 11211, 26257, 27017,
+]
+
+const IDLE = /\b(sleep (inf(inity)?|\d{4,})|tail -[fF] \/dev\/null)$/
+
+export const findRole = (file: ComposeProject, name: string): ServiceRole => {
+  if (file.hasProfile(name)) return 'optional'
+  const isAwaited = (other: string): boolean =>
+    !file.hasProfile(other) && file.service(other).depends_on?.[name]?.until === 'completed'
+  if (file.names.some(isAwaited)) return 'job'
+  const { image = '', build, entrypoint = [], command = [] } = file.service(name)
+  const argv = [...entrypoint, ...command]
+  if (IDLE.test(argv.join(' ').trim())) return 'idle'
+  const names = [build === undefined ? image.replace(/(:[^/]*)?(@.*)?$/, '') : '', argv[0] ?? '']
+  const isDatabase =
+    names.some((one) => DATABASE.test(posix.basename(one))) ||
+    listTcpPorts(file, name).some((port) => DATABASE_PORTS.includes(port))
+  return isDatabase ? 'database' : 'application'
+}
+
+export const listByRole = (file: ComposeProject, ...roles: readonly ServiceRole[]): string[] =>
+  file.names.filter((name) => roles.includes(findRole(file, name)))
+
+const firstFilled = (...lists: readonly (readonly string[])[]): readonly string[] =>
+  lists.find(({ length }) => length > 0) ?? []
+
+/** The application that the outside world calls: the first one with a published port, or else with any port. */
+export const findFrontService = (file: ComposeProject, preferred: readonly string[] = []) => {
+  const withPort = [...preferred, ...listByRole(file, 'application', 'database')].filter(
+    (name) => listTcpPorts(file, name).length > 0,
+  )
+  const applications = withPort.filter((name) => findRole(file, name) === 'application')
+  const published = applications.filter((name) => file.service(name).ports?.length)
+  return firstFilled(published, applications, withPort).at(0)
+}
+
+/** Templates often have a container that waits for the others, says that they are ready, and ends. Nobody calls such a service. */
+const mayBeOneShot = (file: ComposeProject, name: string): boolean => {
+  const { depends_on, healthcheck } = file.service(name)
+  const isCalled = listTcpPorts(file, name).length > 0 || healthcheck !== undefined
+  const isNeeded = (other: string): boolean =>
+    !file.hasProfile(other) && file.service(other).depends_on?.[name] !== undefined
+  const isWaiting = depends_on !== undefined || /health|check|setup|init|ready/.test(name)
+  return isWaiting && !isCalled && !file.names.some(isNeeded)
+}
+
+/** Fills in the services that the user has not chosen. A client of the whole project starts all, as `docker compose up` does. */
+export const completeSelection = (
+  file: ComposeProject,
+  asked: WantedServices,
+  { runs }: Protocol,
+): WantedServices => {
+  if (runs === undefined) return asked
+  const servers = listByRole(file, 'application', 'database')
+  const usual =
+    runs === 'commands'
+      ? servers.filter((name) => !mayBeOneShot(file, name))
+      : listByRole(file, 'application')
+  const services = firstFilled(asked.services, usual, servers, file.names)
+  const front = findFrontService(file, matchServices(file, services))
+  const usualClients = runs === 'commands' ? listByRole(file, 'idle') : [front ?? []].flat()
+  const helpers = listByRole(file, 'application', 'database', 'job', 'idle')
+  return {
+    services,
+    clientServices: firstFilled(asked.clientServices ?? [], usualClients),
+    helpers: [...(asked.helpers ?? []), ...helpers],
+  }
+}

@@ -1,0 +1,88 @@
+/** `schism init` in a project with a compose file, and the services that a test file chooses by default. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { commandIn } from '../testing/command.ts'
+import { loadSystem } from './resolve.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'schism-first-test-'))
+afterAll(() => rmSync(root, { recursive: true, force: true }))
+
+const COMPOSE = `services:
+  store: { image: 'library/postgres:16@sha256:abc' }
+  cache: { image: own, command: /usr/bin/redis-server }
+  broker: { image: own, expose: [5672] }
+  migrate: { image: shop }
+  billing: { image: shop, expose: [9000] }
+  web: { image: redis-commander, ports: ['8080:80'], depends_on: { migrate: { condition: service_completed_successfully } } }
+  worker: { image: shop }
+  toolbox: { image: shop, command: sleep infinity }
+  debug: { profiles: [debug] }
+`
+
+const createProject = (files: Readonly<Record<string, string>>) => {
+  const cwd = mkdtempSync(join(root, 'shop-'))
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text)
+  return { cwd, schism: commandIn({ cwd }) }
+}
+
+const describeMembers = async (file: string) => {
+  const { system } = await loadSystem({ system: file })
+  const members = system.members(system.sizes.default)
+  const names = (list: typeof members) => list.map(({ name }) => name).toSorted()
+  const all = [...members, ...system.helpers!]
+  return {
+    tested: names(members),
+    serving: names(all.filter(({ serves }) => serves)),
+    all: names(all),
+  }
+}
+
+const EXPECTED = {
+  tested: ['billing', 'web', 'worker'],
+  serving: ['web'],
+  all: ['billing', 'broker', 'cache', 'migrate', 'store', 'toolbox', 'web', 'worker'],
+}
+
+test('init tells applications from databases, and writes a test that "schism test" finds', async () => {
+  const { cwd, schism } = createProject({
+    'docker-compose.yml': COMPOSE,
+    'docker-compose.override.yml': 'services: {}',
+  })
+  const { stdout } = await schism('init')
+  expect(stdout).toContain('applications, which take faults: billing, web, worker')
+  expect(stdout).toContain('databases, whose links take faults: store, cache, broker')
+  const file = join(cwd, 'app.schism.js')
+  expect(readFileSync(file, 'utf8')).toContain(
+    "compose: ['docker-compose.yml', 'docker-compose.override.yml']",
+  )
+  expect(await describeMembers(file)).toEqual(EXPECTED)
+  // It gets as far as the engine, which this test hides.
+  expect(await schism('test')).toMatchObject({ exitCode: 253 })
+  expect(await schism('init')).toMatchObject({
+    exitCode: 254,
+    stderr: expect.stringContaining('already in this folder'),
+  })
+})
+
+test('a test without a list of services chooses the same ones', async () => {
+  const text =
+    "import { defineTest } from 'schism/test'\nexport default defineTest({ compose: 'c.yaml', actions: { a() {} } })"
+  const { cwd } = createProject({ 'c.yaml': COMPOSE, 'a.schism.ts': text })
+  expect(await describeMembers(join(cwd, 'a.schism.ts'))).toEqual(EXPECTED)
+})
+
+test('init refuses a compose file that has only databases, and says how to test those', async () => {
+  const { schism } = createProject({ 'compose.yaml': 'services: { db: { image: redis } }' })
+  expect(await schism('init')).toMatchObject({
+    exitCode: 254,
+    stderr: expect.stringContaining('--client NAME'),
+  })
+})
+
+test('"schism test" does not choose among several tests', async () => {
+  const { schism } = createProject({ 'a.schism.ts': '', 'b.schism.js': '' })
+  const stderr = expect.stringContaining('found the tests a.schism.ts, b.schism.js')
+  expect(await schism('test')).toMatchObject({ exitCode: 254, stderr })
+})

@@ -1,0 +1,36 @@
+/** Finds a user's test file (`schism/test`), and says what a run needs from it. */
+import { readdirSync } from 'node:fs'
+import { dirname, isAbsolute, join } from 'node:path'
+import type { RunParameters } from '../../results/run-parameters.ts'
+import { type ComposeSystem, mapPaths } from '../../results/user-system.ts'
+import { UsageError } from '../base/errors.ts'
+import type { Test } from '../plugin/test.ts'
+
+/** Test runners would take a file named `*.test.ts` for their own. */
+const TEST_FILE = /\.schism\.[cm]?[jt]s$/
+
+/** The name of a test's client in the catalog. */
+export const TEST_CLIENT = 'test'
+
+/** An application answers far fewer requests than a database. */
+export const USUAL_TEST_PARAMETERS = {
+  timeLimitS: 30,
+  rate: 50,
+  faults: ['partition', 'slow', 'pause', 'kill'],
+} satisfies Partial<RunParameters>
+
+/** Returns the test file in the working folder, if there is one. @throws UsageError if there are several */
+export const findTestFile = (): string | undefined => {
+  const found = readdirSync('.')
+    .filter((name) => TEST_FILE.test(name))
+    .toSorted()
+  if (found.length > 1)
+    throw new UsageError(`found the tests ${found.join(', ')}; expected the name of one`)
+  return found[0]
+}
+
+/** The compose system of a test, with paths that lead there from the working folder. */
+export const describeTestServices = ({ services }: Test, file: string): ComposeSystem => {
+  const move = (path: string): string => (isAbsolute(path) ? path : join(dirname(file), path))
+  return mapPaths({ services: [], ...services, client: TEST_CLIENT }, move) as ComposeSystem
+}

@@ -1,0 +1,147 @@
+/**
+ * Tests the shop of `examples/shop` in each way that a user can: with its test file, with a test template, from pytest, from Go,
+ * and from its Helm chart. It needs pytest, Go and helm.
+ */
+import { readdirSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import {
+  installShop,
+  runInShop,
+  SCHISM,
+  SHOP_EXAMPLE,
+  SHOP_MISTAKES,
+} from '../../harness/testing/shop.ts'
+import type { Check, Outcome, Part } from './part.ts'
+import { digest } from './sources.ts'
+
+const CORRECT_RUNS = 20
+const MAX_RUNS = 3
+const BACKENDS = ['docker', 'lockstep']
+const TEMPLATE = '--compose compose.yaml compose.template.yaml --client antithesis'
+/** The correct shop gets every fault that shows a mistake, and the usual ones. */
+const ALL_FAULTS = [...SHOP_MISTAKES.map(({ fault }) => fault), 'partition', 'pause', 'kill'].join()
+
+const sources = readdirSync(SHOP_EXAMPLE, { recursive: true, encoding: 'utf8' })
+  .map((name) => join(SHOP_EXAMPLE, name))
+  .filter(
+    (path) =>
+      !/node_modules|results/.test(path.slice(SHOP_EXAMPLE.length)) && statSync(path).isFile(),
+  )
+
+const defineCheck = (name: string, run: (shop: string) => Promise<Outcome>): Check => ({
+  name,
+  digest: digest(sources, name),
+  run: async ({ folder }) => {
+    await installShop(join(folder, 'shop'))
+    return run(join(folder, 'shop'))
+  },
+})
+
+const test = async (shop: string, bug: string, words: string) => {
+  const { stdout, stderr } = await runInShop(shop, bug, `${SCHISM} test ${words} --json`.split(' '))
+  const { results } = JSON.parse(stdout || '{}')
+  if (results === undefined) throw new Error(stderr.trim().split('\n').at(-1))
+  return results as readonly { outcome: string; anomalies: readonly { checker: string }[] }[]
+}
+
+const pass = async (shop: string, words: string, runs: number): Promise<Outcome> => {
+  const results = await test(shop, 'none', `${words} --seed 1 --runs ${runs}`)
+  const valid = results.filter(({ outcome }) => outcome === 'valid').length
+  return { passed: valid === runs, note: `${valid} of ${runs} runs are valid` }
+}
+
+const catchMistake = async (
+  shop: string,
+  bug: string,
+  words: string,
+  checker: string,
+): Promise<Outcome> => {
+  for (let seed = 1; seed <= MAX_RUNS; seed++) {
+    const [result] = await test(shop, bug, `${words} --seed ${seed}`)
+    if (result!.anomalies.some((one) => one.checker.endsWith(checker)))
+      return { passed: true, note: `shown in run ${seed}` }
+  }
+  return { passed: false, note: `not shown in ${MAX_RUNS} runs` }
+}
+
+/** The command must pass for the correct shop, and report a violation for the mistake. */
+const runOtherTest = async (
+  shop: string,
+  bug: string,
+  argv: readonly string[],
+): Promise<Outcome> => {
+  const correct = await runInShop(shop, 'none', argv)
+  const broken = await runInShop(shop, bug, argv)
+  const passed = correct.exitCode === 0 && broken.failed && broken.all.includes('VIOLATION')
+  return {
+    passed,
+    note: passed ? `passes, and catches ${bug}` : `${correct.all} ${broken.all}`.slice(-300),
+  }
+}
+
+/** Puts the manifests in the place of the compose file, so that the same test file runs. */
+const renderChart = async (shop: string, bug: string): Promise<void> => {
+  writeFileSync(join(shop, 'Dockerfile.chart'), 'FROM schism-shop-base\nCOPY src /app/src\n')
+  writeFileSync(join(shop, 'Dockerfile.chart.dockerignore'), '')
+  const commands = [
+    'docker build -t schism-shop-base .',
+    'docker build -t schism-shop -f Dockerfile.chart .',
+    `helm template shop chart --set image=schism-shop --set bugs=${bug} > compose.yaml`,
+  ]
+  const { failed, all } = await runInShop(shop, bug, [
+    'sh',
+    '-c',
+    `rm -f .dockerignore && ${commands.join(' && ')}`,
+  ])
+  if (failed) throw new Error(all.split('\n').at(-1))
+}
+
+const [NO_LOCK] = SHOP_MISTAKES
+
+export const shop: Part = {
+  name: 'shop',
+  checks: [
+    ...BACKENDS.flatMap((backend) => {
+      const words = `--backend ${backend} --time-limit 10`
+      return [
+        ...SHOP_MISTAKES.map(({ bug, fault, invariant }) =>
+          defineCheck(`${bug} on ${backend}`, (shop) =>
+            catchMistake(shop, bug, `${words} --faults ${fault}`, invariant),
+          ),
+        ),
+        defineCheck(`correct on ${backend}`, (shop) =>
+          pass(shop, `${words} --faults ${ALL_FAULTS}`, CORRECT_RUNS),
+        ),
+        defineCheck(`template: correct on ${backend}`, (shop) =>
+          pass(shop, `${TEMPLATE} ${words}`, 2),
+        ),
+        defineCheck(`template: no-lock on ${backend}`, (shop) =>
+          catchMistake(
+            shop,
+            NO_LOCK.bug,
+            `${TEMPLATE} ${words} --faults ${NO_LOCK.fault}`,
+            'antithesis',
+          ),
+        ),
+      ]
+    }),
+    defineCheck('pytest', (shop) =>
+      runOtherTest(shop, 'no-payment-key', ['pytest', '-q', 'python']),
+    ),
+    defineCheck('go test', (shop) =>
+      runOtherTest(shop, 'no-lock', ['sh', '-c', 'cd go && go test -count=1']),
+    ),
+    defineCheck('chart: correct', (shop) =>
+      renderChart(shop, 'none').then(() => pass(shop, '--time-limit 10', 2)),
+    ),
+    defineCheck('chart: no-lock', async (shop) => {
+      await renderChart(shop, NO_LOCK.bug)
+      return catchMistake(
+        shop,
+        NO_LOCK.bug,
+        `--time-limit 10 --faults ${NO_LOCK.fault}`,
+        NO_LOCK.invariant,
+      )
+    }),
+  ],
+}
