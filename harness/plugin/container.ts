@@ -106,6 +106,8 @@ export interface ContainerSettings {
   readonly volumes?: readonly VolumeMount[]
   /** Makes the engine restart the container after a failure. Only for containers that are not targets of faults. */
   readonly restarts?: true
+  /** The container is a helper that does a job and exits. The system is not ready before it has exited with code 0. */
+  readonly isOneShot?: true
   /** Health check, run in the container. Exit code 0 means ready. */
   readonly health?: readonly string[]
   readonly after?: readonly StartsAfter[]
@@ -139,6 +141,7 @@ export interface NodeSpec {
   /**
    * In production a supervisor restarts this node, so it may exit on purpose during a fault. Such an exit is a note,
    * and schism restarts the node after the last heal. A panic or an uncaught exception is still a crash.
+   * If it exits before the system is ready for the first time, schism restarts it up to five times.
    */
   readonly isSupervised?: true
   readonly settings?: ContainerSettings

@@ -62,7 +62,7 @@ export class ExitWatcher {
 
   /** When a node was last restarted; the epoch if it never was. */
   findLastStart(node: DockerNode): Date {
-    return this.lastStarts.get(node) ?? new Date(0)
+    return this.lastStarts.get(node) ?? node.restartedAt ?? new Date(0)
   }
 
   /** Runs `work`, which ends a node's process, and keeps that exit from being reported. */

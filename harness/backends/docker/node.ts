@@ -10,6 +10,7 @@ import type { ContainerSettings, NodeSpec, OwnedText } from '../../plugin/contai
 import type { Peer } from '../../plugin/members.ts'
 import { callEngine, describeEngine, type Engine } from '../shared/engine/engine.ts'
 import { type Labels, labelKeys } from '../shared/engine/labels.ts'
+import { chooseRestartPolicy, type RestartPolicy } from '../shared/restarts.ts'
 import type { Agent } from './agent.ts'
 import { mountOptions, prepareVolume, type Storage, type VolumeOptions } from './disks/storage.ts'
 import { createWithVolumes, isPodman } from './podman.ts'
@@ -81,6 +82,10 @@ export interface DockerNode {
   readonly dataFolder: string | undefined
   readonly stopSignal: string
   readonly isSupervised: true | undefined
+  readonly restartPolicy?: RestartPolicy | undefined
+  readonly isOneShot?: true | undefined
+  /** When schism last restarted it during the first start. Errors that it logged earlier do not explain a later exit. */
+  restartedAt?: Date
   /** The loop device of the data folder, if that is a file system of its own. */
   readonly device: string | undefined
   /** The image and labels for this node's helper containers. */
@@ -115,6 +120,8 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
     dataFolder: request.spec.dataFolder,
     stopSignal: request.spec.stopSignal ?? 'SIGTERM',
     isSupervised: request.spec.isSupervised,
+    restartPolicy: chooseRestartPolicy(request.spec),
+    isOneShot: request.spec.settings?.isOneShot,
     helperImage: request.agentImage,
     labels: request.labels,
     uploads: request.uploads,

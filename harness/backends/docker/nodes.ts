@@ -11,7 +11,8 @@ import type { ClusterRequest } from '../cluster.ts'
 import { chooseDataFolder } from '../shared/data-folder.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
 import type { RunImages } from '../shared/engine/images.ts'
-import { quoteLogs } from '../shared/ready.ts'
+import { quoteLogs, type StartingNode } from '../shared/ready.ts'
+import { Restarts } from '../shared/restarts.ts'
 import { runCommand } from './channel.ts'
 import { inspectNode } from './containers.ts'
 import { containerName, createNode, type DockerNode, type NodeRequest } from './node.ts'
@@ -40,6 +41,12 @@ interface CreatedNode {
   readonly spec: NodeSpec
 }
 
+/** The containers that have been started so far. Any of them may crash while another one waits for a dependency. */
+interface StartedNodes {
+  readonly nodes: StartingNode[]
+  readonly restarts: Restarts
+}
+
 export const startNodes = (
   request: ClusterRequest,
   parts: NodesRequest,
@@ -49,6 +56,7 @@ export const startNodes = (
   const helpers = new Set(system.helpers?.map(({ name }) => name))
   const known = [...own, ...parts.peers.filter(({ name }) => helpers.has(name))]
   const started = new Map<string, Promise<CreatedNode>>()
+  const running: StartedNodes = { nodes: [], restarts: new Restarts(realClock()) }
   const volumes = new Map<string, Engine>()
   const uploadsTo = shareUploads(request, parts)
   parts.peers.forEach((peer, nth) => {
@@ -75,8 +83,9 @@ export const startNodes = (
       })
       if (nth >= own.length && !isHelper) return { node, spec }
       for (const after of spec.settings?.after ?? [])
-        await awaitNode(after, await started.get(after.name)!, request.signal)
+        await awaitNode(after, await started.get(after.name)!, running, request.signal)
       await callEngine(`start ${node.name}`, () => engine.getContainer(node.container).start())
+      running.nodes.push(toStartingNode(node))
       return { node, spec }
     }
     started.set(peer.name, start())
@@ -136,15 +145,22 @@ const refuseDiskFaults = (name: string, needs: NonNullable<ClusterRequest['needs
 const awaitNode = async (
   { name, until }: StartsAfter,
   { node, spec }: CreatedNode,
+  { nodes, restarts }: StartedNodes,
   signal: AbortSignal,
 ): Promise<void> => {
   if (until === 'started') return
   const begun = monotonicMs()
   for (;;) {
     signal.throwIfAborted()
+    await restarts.restartExited(nodes)
+    // Decide before the inspection, because another waiting node may use up the last restart in the meantime.
+    const [afterSuccess, afterFailure] = [0, 1].map((code) =>
+      restarts.willRestart(toStartingNode(node), code),
+    )
     const { State } = await inspectNode(node)
-    const hasEnded = State.Status === 'exited'
-    if (until === 'completed' && hasEnded && State.ExitCode === 0) return
+    const hasEnded =
+      State.Status === 'exited' && !(State.ExitCode === 0 ? afterSuccess : afterFailure)
+    if (until === 'completed' && State.Status === 'exited' && State.ExitCode === 0) return
     const isLate = monotonicMs() - begun > DEPENDENCY_TIMEOUT_MS
     if (hasEnded || isLate) {
       const what = isLate
@@ -153,19 +169,25 @@ const awaitNode = async (
       const reason = `${name} ${what}`
       throw new NotReady(reason, reason, await quoteLogs([toStartingNode(node)]))
     }
-    if (until === 'healthy' && (await isHealthy(node, spec, State.Health?.Status))) return
+    const isUp = State.Status === 'running'
+    if (until === 'healthy' && isUp && (await isHealthy(node, spec, State.Health?.Status))) return
     await sleep(realClock(), milliseconds(pollMs), signal)
   }
 }
 
 /** Runs the compose file's health check; without one, the engine runs the image's and reports `status`. */
 const isHealthy = async (
-  { engine, container, name }: DockerNode,
+  node: DockerNode,
   { settings }: NodeSpec,
   status: string | undefined,
 ): Promise<boolean> => {
+  const { engine, container, name } = node
   if (settings?.health !== undefined)
-    return (await runCommand(engine, container, settings.health)).exitCode === 0
+    return runCommand(engine, container, settings.health).then(
+      ({ exitCode }) => exitCode === 0,
+      // The engine refuses the command if the container has just exited.
+      (error: unknown) => (node.restartPolicy === undefined ? Promise.reject(error) : false),
+    )
   // Podman reports an empty status where Docker reports none.
   if (!status)
     throw new EnvironmentError(

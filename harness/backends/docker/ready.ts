@@ -1,5 +1,6 @@
 /** Waits until a system in containers is ready. */
-import { realClock } from '../../base/clock.ts'
+import { realClock, wallTime } from '../../base/clock.ts'
+import { callEngine } from '../shared/engine/engine.ts'
 import { awaitReady as awaitNodes, type ReadyRequest, type StartingNode } from '../shared/ready.ts'
 import { inspectNode } from './containers.ts'
 import { readLastLines } from './logs.ts'
@@ -10,9 +11,18 @@ interface ContainerRequest extends Omit<ReadyRequest, 'clock' | 'nodes' | 'helpe
   readonly helpers?: readonly DockerNode[]
 }
 
+const ALREADY_RUNNING = 304
+
 export const toStartingNode = (node: DockerNode): StartingNode => ({
   name: node.name,
   address: node.addresses.ipv4,
+  restartPolicy: node.restartPolicy,
+  isOneShot: node.isOneShot,
+  start: async () => {
+    node.restartedAt = wallTime()
+    const start = () => node.engine.getContainer(node.container).start()
+    await callEngine(`restart ${node.name}`, start, [ALREADY_RUNNING])
+  },
   readExitCode: async () => {
     const { Running, ExitCode } = (await inspectNode(node)).State
     return Running ? undefined : ExitCode

@@ -1,11 +1,12 @@
 /**
- * Polls the system's own readiness check until it passes. Fails early if a node's process exits, because nothing would
+ * Polls the system's own readiness check until it passes. Fails early if a node's process exits and nothing will
  * restart it. The error names the suspect nodes and quotes their logs.
  */
 import { findLoggedError } from '../../../checkers/shared/log-patterns.ts'
 import { type Clock, milliseconds, sleep } from '../../base/clock.ts'
 import { BrokenClient, messageOf, NotReady, UsageError } from '../../base/errors.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
+import { type RestartableNode, Restarts } from './restarts.ts'
 
 const POLL_MS = 50
 /** With `backsOff`, the pause between checks grows to this share of the time waited so far, up to `MAX_POLL_MS`. */
@@ -14,11 +15,10 @@ const MAX_POLL_MS = 1000
 /** How often to check whether a node has exited. */
 const INSPECTION_MS = 1000
 
-export interface StartingNode {
-  readonly name: string
+export interface StartingNode extends RestartableNode {
   readonly address: string
-  /** Returns undefined unless the node's process has exited. */
-  readExitCode(): Promise<number | undefined>
+  /** Whether it must exit with code 0 before the system is ready. */
+  readonly isOneShot?: boolean | undefined
   readLastLines(count: number): Promise<readonly string[]>
 }
 
@@ -77,8 +77,9 @@ export const awaitReady = async (request: ReadyRequest): Promise<void> => {
   const either = AbortSignal.any([signal, over.signal])
   const cancelDeadline = request.clock.after(milliseconds(deadlineMs), () => over.abort())
   // Watch for exits concurrently, because a check against a dead node may hang until the deadline.
-  const asking = pollReadiness(request, either)
-  const inspecting = watchForExits(request, either).then(() => asking)
+  const restarts = isStart ? new Restarts(request.clock) : undefined
+  const asking = pollReadiness(isStart ? withStartCheck(request) : request, either)
+  const inspecting = watchForExits(request, restarts, either).then(() => asking)
   const failure = await Promise.race([asking, inspecting]).finally(() => {
     cancelDeadline()
     over.abort()
@@ -89,7 +90,22 @@ export const awaitReady = async (request: ReadyRequest): Promise<void> => {
     throw await explainFailure(request, failure)
   }
   // A node that the check never contacts, such as a worker, may have exited even though the check passes.
-  if (isStart) await throwIfNodeExited({ ...request, helpers: [] })
+  const nodes = request.nodes.filter(({ restartPolicy }) => restartPolicy === undefined)
+  if (isStart) await throwIfNodeExited({ ...request, nodes, helpers: [] })
+}
+
+/** Extends the readiness check of the first start: one-shot helpers have completed, and no node is waiting for its restart. */
+const withStartCheck = (request: ReadyRequest): ReadyRequest => {
+  const oneShots = (request.helpers ?? []).filter(({ isOneShot }) => isOneShot)
+  const supervised = request.nodes.filter(({ restartPolicy }) => restartPolicy !== undefined)
+  const ask: ReadyRequest['ask'] = async (signal) => {
+    await request.ask(signal)
+    for (const node of oneShots)
+      if ((await node.readExitCode()) !== 0) throw new Error(`${node.name} has not completed`)
+    for (const node of supervised)
+      if ((await node.readExitCode()) !== undefined) throw new Error(`${node.name} keeps exiting`)
+  }
+  return { ...request, ask }
 }
 
 /** Repeats the readiness check. Returns undefined once it passes, or the last failure when the signal aborts. */
@@ -112,26 +128,38 @@ const pollReadiness = async (
   return failure ?? { reason: NO_ANSWER, asked: askedNodes?.last }
 }
 
-const watchForExits = async (request: ReadyRequest, signal: AbortSignal): Promise<void> => {
+const watchForExits = async (
+  request: ReadyRequest,
+  restarts: Restarts | undefined,
+  signal: AbortSignal,
+): Promise<void> => {
   for (;;) {
     await sleep(request.clock, milliseconds(INSPECTION_MS), signal)
     if (signal.aborted) return
-    await throwIfNodeExited(request)
+    await throwIfNodeExited(request, restarts)
+    await restarts?.restartExited([...request.nodes, ...(request.helpers ?? [])])
   }
 }
 
-/** Throws if a node has exited. A helper counts only during the first start, and only with a nonzero exit code. */
-const throwIfNodeExited = async (request: ReadyRequest): Promise<void> => {
+/**
+ * Throws if a node has exited and will not be restarted. A helper counts only during the first start, and only with a nonzero
+ * exit code.
+ */
+const throwIfNodeExited = async (request: ReadyRequest, restarts?: Restarts): Promise<void> => {
   const { nodes, helpers = [], isStart, systemName } = request
   const states = await Promise.all(
     [...(isStart ? helpers : []), ...nodes].map(async (node) => {
       const code = await node.readExitCode()
-      return { node, code, hasFailed: code !== undefined && (code !== 0 || nodes.includes(node)) }
+      const isFinal = code !== undefined && !restarts?.willRestart(node, code)
+      return { node, code, hasFailed: isFinal && (code !== 0 || nodes.includes(node)) }
     }),
   )
   const ended = states.filter(({ hasFailed }) => hasFailed)
   if (ended.length === 0) return
-  const names = ended.map(({ node, code }) => `${node.name} (exit code ${code})`)
+  const names = ended.map(({ node: { name }, code }) => {
+    const count = restarts?.count(name)
+    return `${name} (exit code ${code}${count ? `, after ${count} restarts` : ''})`
+  })
   const reason = `${names.join(', ')} ended`
   const log = await quoteLogs(ended.map(({ node }) => node))
   throw new NotReady(`${systemName} is not ready: ${reason}`, reason, log)

@@ -8,6 +8,7 @@ import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
 import type { Ending, NodeProcess, ProcessState } from '../../../plugin/capabilities/processes.ts'
 import { quoteLoggedError, SEARCHED_LINES } from '../../shared/logged-error.ts'
 import type { StartingNode } from '../../shared/ready.ts'
+import { chooseRestartPolicy, type RestartPolicy } from '../../shared/restarts.ts'
 import type { Lockstep } from '../environment.ts'
 import { findSignalNumber, type ProcessTree } from '../supervisor.ts'
 import { emptyFolder, type Jail, type JailPlan, NO_DATA_FOLDER } from './jail.ts'
@@ -30,6 +31,8 @@ const toExitCode = (code: number | null, signal: NodeJS.Signals | null): number 
 export class ServerNode implements StartingNode {
   readonly name: string
   readonly address: string
+  readonly restartPolicy: RestartPolicy | undefined
+  readonly isOneShot: true | undefined
   readonly log: NodeLog
   /** Of the last process; undefined while one runs, and before the first. */
   exitCode: number | undefined
@@ -46,6 +49,8 @@ export class ServerNode implements StartingNode {
   ) {
     this.name = plan.peer.name
     this.address = plan.peer.address
+    this.restartPolicy = chooseRestartPolicy(plan.spec)
+    this.isOneShot = plan.spec.settings?.isOneShot
     this.log = new NodeLog(context.clock, (text) => context.onLine({ node: this.name, text }))
   }
 

@@ -5,6 +5,7 @@ import { succeeds } from '../../../base/promises.ts'
 import type { StartsAfter } from '../../../plugin/container.ts'
 import { findNode } from '../../cluster.ts'
 import { quoteLogs } from '../../shared/ready.ts'
+import { Restarts } from '../../shared/restarts.ts'
 import type { ServerNode } from './node.ts'
 
 const DEPENDENCY_TIMEOUT_S = 60
@@ -17,10 +18,11 @@ export const startInOrder = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const starts = new Map<ServerNode, Promise<void>>()
+  const waiting = { nodes, clock, signal, restarts: new Restarts(clock) }
   const start = async (node: ServerNode): Promise<void> => {
     for (const { name, until } of node.plan.spec.settings?.after ?? []) {
       await startOnce(findNode(nodes, name))
-      await awaitState(findNode(nodes, name), until, clock, signal)
+      await awaitState(findNode(nodes, name), until, waiting)
     }
     await node.start()
   }
@@ -31,22 +33,30 @@ export const startInOrder = async (
   await Promise.all(nodes.map(startOnce))
 }
 
+interface Waiting {
+  readonly nodes: readonly ServerNode[]
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  readonly restarts: Restarts
+}
+
 const awaitState = async (
   node: ServerNode,
   until: StartsAfter['until'],
-  clock: Clock,
-  signal: AbortSignal,
+  { nodes, clock, signal, restarts }: Waiting,
 ): Promise<void> => {
   const deadline = clock.now() + seconds(DEPENDENCY_TIMEOUT_S)
   while (until !== 'started' && !(until === 'completed' && node.exitCode === 0)) {
     signal.throwIfAborted()
-    if (node.exitCode !== undefined || clock.now() > deadline) {
+    const hasEnded = node.exitCode !== undefined && !restarts.willRestart(node, node.exitCode)
+    if (hasEnded || clock.now() > deadline) {
       const late = `is not ${until} after ${DEPENDENCY_TIMEOUT_S} s`
       const reason = `${node.name} ${node.exitCode === undefined ? late : `ended with ${node.exitCode}`}`
       throw new NotReady(reason, reason, await quoteLogs([node]))
     }
     if (until === 'healthy' && (await succeeds(node.exec(findHealthCommand(node))))) return
     await sleep(clock, milliseconds(POLL_MS), signal)
+    await restarts.restartExited(nodes)
   }
 }
 
