@@ -81,6 +81,10 @@ export interface ContainerSettings {
   readonly aliases?: readonly string[]
   /** `name:address` lines for its hosts file. */
   readonly hosts?: readonly string[]
+  /** Connections from the network to the port `from` arrive at the port `to`. */
+  readonly portRedirects?: readonly PortRedirect[]
+  /** Makes this helper an init container of another container: it runs on the same host, and has that container's host name. */
+  readonly prepares?: string
   readonly capabilities?: readonly string[]
   readonly withoutCapabilities?: readonly string[]
   /** Additional groups of its user. */
@@ -104,6 +108,8 @@ export interface ContainerSettings {
   readonly texts?: readonly OwnedText[]
   /** Further folders that survive kill and restart. Disk faults do not affect them. */
   readonly volumes?: readonly VolumeMount[]
+  /** Its volumes and its data folder start without the image's files, and all users can write to them. New files get this group. */
+  readonly emptyVolumes?: { readonly gid?: number }
   /** Makes the engine restart the container after a failure. Only for containers that are not targets of faults. */
   readonly restarts?: true
   /** The container is a helper that does a job and exits. The system is not ready before it has exited with code 0. */
@@ -111,6 +117,12 @@ export interface ContainerSettings {
   /** Health check, run in the container. Exit code 0 means ready. */
   readonly health?: readonly string[]
   readonly after?: readonly StartsAfter[]
+}
+
+export interface PortRedirect {
+  readonly protocol: 'tcp' | 'udp'
+  readonly from: number
+  readonly to: number
 }
 
 export interface OwnedText {
@@ -126,6 +138,8 @@ export interface OwnedText {
 export interface VolumeMount {
   readonly name: string
   readonly to: string
+  /** The volume is the data folder of the container `name`, which this container `prepares`. */
+  readonly isDataFolder?: true
 }
 
 export interface NodeSpec {

@@ -2,6 +2,7 @@
  * Generates scripts for `nft -f -`. Each is one transaction that replaces one of our tables in a node's network namespace.
  * Other tables are left alone, because Docker's DNS depends on one of them.
  */
+import type { PortRedirect } from '../../plugin/container.ts'
 import type { Addresses } from './subnet.ts'
 
 /** The nftables table with the drop rules of the current partition. */
@@ -82,6 +83,25 @@ const countChains = (
     ),
     '}',
   ])
+
+/** Generates a script that redirects a node's ports, for its peers and for the node's own connections to its address. */
+export const renderRedirectScript = (
+  redirects: readonly PortRedirect[],
+  { ipv4 }: Addresses,
+): string =>
+  replaceTable(
+    'schism_ports',
+    ['prerouting', 'output'].flatMap((hook) => [
+      `chain ${hook} {`,
+      `type nat hook ${hook} priority -100`,
+      ...redirects.map(
+        ({ protocol, from, to }) =>
+          `ip daddr ${ipv4} ${protocol} dport ${from} dnat to ${ipv4}:${to}`,
+      ),
+      '}',
+    ]),
+    'ip',
+  )
 
 /** Generates a script that deletes tables. It creates each table first, so a missing table is not an error. */
 export const deleteTables = (

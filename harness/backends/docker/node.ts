@@ -13,6 +13,7 @@ import { type Labels, labelKeys } from '../shared/engine/labels.ts'
 import { chooseRestartPolicy, type RestartPolicy } from '../shared/restarts.ts'
 import type { Agent } from './agent.ts'
 import { mountOptions, prepareVolume, type Storage, type VolumeOptions } from './disks/storage.ts'
+import { renderRedirectScript } from './nft.ts'
 import { createWithVolumes, isPodman } from './podman.ts'
 import type { Addresses, Subnet } from './subnet.ts'
 import type { Uploads } from './uploads.ts'
@@ -108,7 +109,15 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
     startHolder(created, peer.name),
     prepareNode(engine, container, holder, request),
   ] as const)
-  await removeDefaultRoutes(await request.agent, networkPid)
+  const agent = await request.agent
+  await removeDefaultRoutes(agent, networkPid)
+  const { portRedirects = [] } = request.spec.settings ?? {}
+  if (portRedirects.length > 0)
+    await agent.runIn(
+      networkPid,
+      ['nft', '-f', '-'],
+      renderRedirectScript(portRedirects, addresses),
+    )
   return {
     name: peer.name,
     engine,
@@ -220,13 +229,17 @@ export const replaceContainer = async (
 const createContainer = (
   engine: Engine,
   name: string,
-  holder: string,
+  ownHolder: string,
   { runId, peer, spec, image, agentImage, labels, uploads }: ContainerRequest,
   volume: VolumeOptions | undefined,
 ): Promise<string> =>
   callEngine(`create ${peer.name}`, async () => {
     const { dataFolder, settings = {} } = spec
+    const { prepares, emptyVolumes } = settings
+    // An init container uses the network of the container that it prepares, as in a Kubernetes pod.
+    const holder = prepares === undefined ? ownHolder : `${containerName(runId, prepares)}-net`
     const local = await uploads.provide(spec)
+    const isEmpty = emptyVolumes !== undefined
     const nodeLabels = { ...labels, [labelKeys.member]: peer.name }
     const container = await createWithVolumes(engine, {
       name,
@@ -245,13 +258,12 @@ const createContainer = (
         Mounts: [
           ...(dataFolder === undefined
             ? []
-            : [describeMount(name, dataFolder, nodeLabels, volume)]),
+            : [describeMount(name, dataFolder, { labels: nodeLabels, isEmpty, volume })]),
           ...(settings.volumes ?? []).map((shared) =>
             describeMount(
-              containerName(runId, `volume-${shared.name}`),
+              containerName(runId, shared.isDataFolder ? shared.name : `volume-${shared.name}`),
               shared.to,
-              labels,
-              undefined,
+              { labels, isEmpty },
             ),
           ),
           ...local.mounts,
@@ -275,18 +287,21 @@ const chooseCommand = ({
 }
 
 const describeMount = (
-  volume: string,
+  source: string,
   folder: string,
-  labels: Labels,
-  options: VolumeOptions | undefined,
+  {
+    labels,
+    isEmpty,
+    volume,
+  }: { labels: Labels; isEmpty: boolean; volume?: VolumeOptions | undefined },
 ): MountConfig[number] => ({
   Type: 'volume',
-  Source: volume,
+  Source: source,
   Target: folder,
   VolumeOptions: {
-    NoCopy: false,
+    NoCopy: isEmpty,
     Labels: { ...labels },
-    DriverConfig: { Name: 'local', Options: { ...options } },
+    DriverConfig: { Name: 'local', Options: { ...volume } },
   },
 })
 

@@ -59,16 +59,20 @@ export const startNodes = (
   const running: StartedNodes = { nodes: [], restarts: new Restarts(realClock()) }
   const volumes = new Map<string, Engine>()
   const uploadsTo = shareUploads(request, parts)
+  const created = new Map<string, Promise<CreatedNode>>()
   parts.peers.forEach((peer, nth) => {
     const isHelper = helpers.has(peer.name)
-    const start = async (): Promise<CreatedNode> => {
+    const createOne = async (): Promise<CreatedNode> => {
       const spec = system.spec(peer, known, request.options)
-      const { engine, agent } = parts.hostOf(peer.name)
+      const { prepares } = spec.settings ?? {}
+      const { engine, agent } = parts.hostOf(prepares ?? peer.name)
       for (const { name } of spec.settings?.volumes ?? []) {
         if ((volumes.get(name) ?? engine) !== engine)
           throw new UsageError(`SCHISM_ENGINES: nodes on two hosts cannot share the volume ${name}`)
         volumes.set(name, engine)
       }
+      // An init container joins the network and the volumes of another container, which may come later in this loop.
+      if (prepares !== undefined) await Promise.resolve().then(() => created.get(prepares))
       // Disk faults do not affect helpers, so the agent needs no access to their data.
       const storage = isHelper ? 'plain' : parts.storage
       const uploads = uploadsTo(engine)
@@ -81,13 +85,18 @@ export const startNodes = (
         spec,
         nth,
       })
+      return { node, spec }
+    }
+    const start = async (): Promise<CreatedNode> => {
+      const { node, spec } = await created.get(peer.name)!
       if (nth >= own.length && !isHelper) return { node, spec }
       for (const after of spec.settings?.after ?? [])
         await awaitNode(after, await started.get(after.name)!, running, request.signal)
-      await callEngine(`start ${node.name}`, () => engine.getContainer(node.container).start())
+      await callEngine(`start ${node.name}`, () => node.engine.getContainer(node.container).start())
       running.nodes.push(toStartingNode(node))
       return { node, spec }
     }
+    created.set(peer.name, createOne())
     started.set(peer.name, start())
   })
   return [...started.values()].map(async (one) => (await one).node)

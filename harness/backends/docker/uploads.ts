@@ -67,12 +67,14 @@ export class Uploads {
       ...binds.map((bind) => this.share(bind)),
       ...mounted.map(({ entries, to, isWritable }) => this.mount(entries, to, isWritable)),
     ])
-    const mountPoints = [
-      ...mounts.map(({ Target }) => Target),
+    const volumeFolders = [
       ...volumes.map(({ to }) => to),
       ...(dataFolder === undefined ? [] : [dataFolder]),
     ]
+    const mountPoints = [...mounts.map(({ Target }) => Target), ...volumeFolders]
     const copyInto = async (container: Container) => {
+      if (settings.emptyVolumes !== undefined)
+        for (const to of volumeFolders) await openFolder(container, to, settings.emptyVolumes)
       for (const { entries, to } of own.filter((one) => !mounted.includes(one)))
         await copy(container, dropHiddenByMounts(entries, to, mountPoints), to, settings)
     }
@@ -187,6 +189,12 @@ const put = (
   }))
   // With `copyUIDGID`, its default, Podman would make the container's user the owner of the files.
   return container.putArchive(packEntries(renamed), { path: folder, copyUIDGID: false })
+}
+
+/** Lets all users write to the root of a volume. With a group, the set-group-ID bit passes that group on to new files. */
+const openFolder = (container: Container, to: string, { gid }: { readonly gid?: number }) => {
+  const rights = gid === undefined ? { mode: 0o777 } : { mode: 0o2777, gid }
+  return copy(container, [{ header: { name: '.', type: 'directory', ...rights } }], to, {})
 }
 
 /** Unpacks in the deepest existing folder, because Podman writes to a volume only if the request names a path inside it. */

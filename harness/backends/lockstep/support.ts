@@ -71,9 +71,11 @@ export const listLockstepAbilities = ({ program }: Pick<Target, 'program'>): rea
 /** Refuses a node that would behave differently without one of its settings. */
 export const refuseSettings = (
   node: string,
-  { openInput, readOnly }: ContainerSettings = {},
+  { openInput, readOnly, portRedirects: [redirect] = [] }: ContainerSettings = {},
 ): string | undefined => {
   if (openInput) return `cannot keep the standard input of ${node} open`
+  if (redirect)
+    return `cannot redirect port ${redirect.from} of ${node} to ${redirect.to}, as a Service with another targetPort does`
   return readOnly ? `cannot make the files of ${node} read-only` : undefined
 }
 

@@ -105,8 +105,17 @@ const findUser = ({ spec, image }: JailPlan) => {
 }
 
 const listNames = ({ peer, spec }: JailPlan): readonly string[] => {
-  const { hostname = peer.name, aliases = [] } = spec.settings ?? {}
-  return [...new Set([hostname, peer.name, ...aliases])]
+  const { hostname = peer.name, domain, aliases = [] } = spec.settings ?? {}
+  // The first name in /etc/hosts is the one that `hostname -f` prints.
+  return [
+    ...new Set([domain ? `${hostname}.${domain}` : hostname, hostname, peer.name, ...aliases]),
+  ]
+}
+
+/** An init container has the host name of the container that it prepares, so that name resolves to the other's address. */
+const findHostname = (plan: JailPlan, all: readonly JailPlan[]): string => {
+  const { peer, spec } = all.find(({ peer }) => peer.name === plan.spec.settings?.prepares) ?? plan
+  return spec.settings?.hostname ?? peer.name
 }
 
 const formatHosts = (own: JailPlan, all: readonly JailPlan[]): string => {
@@ -129,7 +138,7 @@ const chooseArgv = ({ spec: { argv, settings }, image }: JailPlan): readonly str
 const findWorkingFolder = ({ spec, image }: JailPlan): string =>
   toAbsolute(spec.settings?.workingFolder ?? image.settings.WorkingDir ?? '/')
 
-const locateData = ({ name }: Peer): string => `${DATA_FOLDER}/${name}`
+const locateData = ({ name }: Pick<Peer, 'name'>): string => `${DATA_FOLDER}/${name}`
 
 /** Outer mounts come first, as in a container, because they would otherwise hide the inner ones. */
 const planMounts = (
@@ -137,16 +146,18 @@ const planMounts = (
   node: number,
   data: string | undefined,
 ): readonly Mount[] => {
-  const { volumes = [], binds = [], memoryFolders = {} } = spec.settings ?? {}
+  const { volumes = [], binds = [], memoryFolders = {}, emptyVolumes } = spec.settings ?? {}
   const fromImage = (path: string, target: string): Mount => ({
     path,
     target,
-    source: findInImage(image, target),
+    source: emptyVolumes ? undefined : findInImage(image, target),
   })
   const mounts: readonly Mount[] = [
     { path: `/schism/memory/${node}-shm`, target: '/dev/shm', isEmptied: true },
     ...(data ? [fromImage(locateData(peer), data)] : []),
-    ...volumes.map(({ name, to }) => fromImage(`/schism/volumes/${name}`, to)),
+    ...volumes.map(({ name, to, isDataFolder }) =>
+      fromImage(isDataFolder ? locateData({ name }) : `/schism/volumes/${name}`, to),
+    ),
     ...binds.map(({ from, to }, nth) => ({
       path: `/schism/binds/${node}-${nth}`,
       target: to,
@@ -204,7 +215,7 @@ export const createJail = (
   all: readonly JailPlan[],
 ): Jail => {
   const { peer, spec, image } = plan
-  const { hostname = peer.name } = spec.settings ?? {}
+  const hostname = findHostname(plan, all)
   const node = all.indexOf(plan)
   const { uid, gid, home } = findUser(plan)
   const hasInit = spec.settings?.init === true
@@ -257,9 +268,9 @@ const writeFiles = (supervisor: Supervisor, plan: JailPlan, all: readonly JailPl
       mode,
       content: Buffer.from(content),
     })
-  const { hostname = plan.peer.name, texts = [], copies = [] } = plan.spec.settings ?? {}
+  const { texts = [], copies = [] } = plan.spec.settings ?? {}
   write('/etc/hosts', formatHosts(plan, all))
-  write('/etc/hostname', `${hostname}\n`)
+  write('/etc/hostname', `${findHostname(plan, all)}\n`)
   write('/etc/resolv.conf', 'nameserver 127.0.0.11\noptions ndots:0\n')
   write(`${findWorkingFolder(plan)}/`, '')
   for (const [path, text] of plan.files) write(path, text)
