@@ -17,7 +17,7 @@ interface SectionKeys {
 
 const limits = 'use the faults cpu and memory to limit nodes'
 export const restartPolicyNote =
-  'a node that ends is restarted only by a heal, or before the final reads'
+  'once the system is ready, a node that ends is restarted only by a heal, or before the final reads'
 const newNetworkReason = 'each run has a new bridge network'
 
 const parts = {
