@@ -22,7 +22,7 @@ const text = { type: 'text', group: 'system' } as const
 export const systemOptions = {
   compose: {
     ...text,
-    summary: 'test services of this Docker Compose file; further files override it',
+    summary: 'test services of a compose file or of Kubernetes manifests; repeatable',
     repeats: 'words',
   },
   'env-file': {

@@ -14,6 +14,7 @@ import type { ClusterNode } from '../plugin/members.ts'
 import type { Target } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
 import { type ChosenClient, type ClientChoice, chooseClient } from './client-choice.ts'
+import { type Probe, runProbes } from './kubernetes/probes.ts'
 import { expandArgv, readFileVariables } from './login.ts'
 
 interface TestedService {
@@ -36,6 +37,8 @@ interface AskedClients extends ClientChoice {
   readonly services: readonly TestedService[]
   /** Whether any service gets both clients and faults. Only then can schism find the leader and target it. */
   readonly canLead: boolean
+  /** Further conditions for readiness, by container. */
+  readonly probes?: Readonly<Record<string, Probe>>
 }
 
 export type SystemClientFields = Pick<
@@ -52,7 +55,10 @@ export default function describeClients(asked: AskedClients, catalog: Catalog): 
     ...described,
     drivers,
     ...(primaries && asked.canLead && { primaries }),
-    ready: (cluster, signal) => access.ready(cluster, signal),
+    ready: async (cluster, signal) => {
+      if (asked.probes) await runProbes(asked.probes, cluster, signal)
+      await access.ready(cluster, signal)
+    },
     ...(wallTime && {
       wallTime: async (node, cluster, signal) =>
         node.serves ? wallTime(access.target({ cluster, node, options: {} }), signal) : undefined,

@@ -7,7 +7,7 @@ import { extname, join } from 'node:path'
 import { defined } from '../../results/defined.ts'
 import type { Catalog } from '../base/catalog.ts'
 import type { NetworkPlan, NodeSpec } from '../plugin/container.ts'
-import type { Member } from '../plugin/members.ts'
+import type { Member, Peer } from '../plugin/members.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
 import {
@@ -31,6 +31,7 @@ import {
 import { buildNodeSpec, findHealthCommand, listTcpPorts, resolveImage } from './compose/spec.ts'
 import { reportVolumeDifferences } from './compose/volumes.ts'
 import describeClients, { findService, type SystemClientFields } from './compose-clients.ts'
+import { completeSpec, listProbes } from './kubernetes/spec.ts'
 import { findPortInCommand } from './login.ts'
 import { NO_PORT, noClient } from './no-client.ts'
 
@@ -88,7 +89,13 @@ export const createComposeSystem = (
   const { askLeader } = asked
   const canLead = selection.tested.some((name) => selection.serving.includes(name))
   const directory = runs && describeDirectory(file, specs)
-  const data = { client: asked.client, ...defined({ askLeader, directory }), services, canLead }
+  const probes = file.manifests && listProbes(file.manifests.containers, services)
+  const data = {
+    client: asked.client,
+    ...defined({ askLeader, directory, probes }),
+    services,
+    canLead,
+  }
   const system = composed.system(describeClients(data, catalog))
   if (runs === 'commands' && !hasSeededRandomness)
     file.remark('the random numbers of the SDKs are not seeded, because this machine is not x86-64')
@@ -158,12 +165,15 @@ class Composed {
     const helpers = selection.helpers.flatMap((service) => listContainers(file, service, selection))
     const image = resolveImage(file, tested[0]!)
     return {
-      summary: `${tested.join(', ')} of ${file.file}`,
+      summary: `${[...new Set(tested.map((name) => file.groupOf(name)))].join(', ')} of ${file.file}`,
       image,
       version: 'reference' in image ? (/:([^:/]+)$/.exec(image.reference)?.[1] ?? 'latest') : 'own',
       sizes: {
         default: size,
-        allowed: tested.length === 1 ? Array.from({ length: 99 }, (_, n) => n + 1) : [size],
+        allowed:
+          tested.length === 1 && !file.manifests
+            ? Array.from({ length: 99 }, (_, n) => n + 1)
+            : [size],
       },
       ...clients,
       members: (nodes) =>
@@ -195,13 +205,20 @@ class Composed {
     }
   }
 
-  private spec(node: string, all: readonly Member[]): NodeSpec {
+  private spec(node: string, all: readonly Peer[]): NodeSpec {
     const { file, participants } = this
     const service = this.serviceOf(node)
     const containersOf = (other: string): readonly string[] =>
       all.flatMap(({ name }) => (this.serviceOf(name) === other ? [name] : []))
     const plain = buildNodeSpec(file, { service, node, participants }, containersOf)
     const spec = this.hasTemplate ? withAntithesisFiles(plain) : plain
+    if (file.manifests)
+      return completeSpec(
+        spec,
+        file.manifests.containers.get(service)!,
+        all,
+        this.selection.helpers.includes(service),
+      )
     const { restart = 'no' } = file.service(service)
     if (restart === 'no' || restart === 'false') return spec
     if (!this.selection.helpers.includes(service)) return { ...spec, isSupervised: true }

@@ -19,7 +19,7 @@ import { messageOf, UsageError } from '../../base/errors.ts'
 import { interpolate, type VariableLookup } from './interpolate.ts'
 
 /** Parses integers as docker compose does: they may have underscores and any length, and a leading 0 means octal. */
-const integerTag: ScalarTag = {
+export const integerTag: ScalarTag = {
   tag: 'tag:yaml.org,2002:int',
   default: true,
   test: /^[-+]?\d[\d_]*$/,

@@ -1,4 +1,4 @@
-/** A project made of one or more compose files. Each service is validated on first use. */
+/** A project made of one or more compose files, or of Kubernetes manifests. Each service is validated on first use. */
 
 import { basename, dirname, join, resolve } from 'node:path'
 import type { z } from 'zod'
@@ -7,6 +7,7 @@ import { splitAtColons } from '../../../results/platform.ts'
 import type { UsageError } from '../../base/errors.ts'
 import { addPasswordsIn, addSecretVariables } from '../../base/secrets.ts'
 import { findBestIssue } from '../../run/schedule/check.ts'
+import { type Manifests, readManifests } from '../kubernetes/manifests.ts'
 import type { ComposeDocument, YamlPath } from './document.ts'
 import { type EnvValues, readRawVariables, readVariables } from './dotenv.ts'
 import { ComposeEnvironment } from './environment.ts'
@@ -34,6 +35,8 @@ export class ComposeProject {
   readonly file: string
   /** The project's name: `COMPOSE_PROJECT_NAME`, else `name` in the files, else the folder's name. */
   readonly name: string
+  /** Present if the files are Kubernetes manifests. Each service is then a pod or an init container. */
+  readonly manifests: Manifests | undefined
   /** Maps each remark for the user to the services that it concerns. Remarks are added as services are parsed. */
   private readonly servicesByRemark = new Map<string, Set<string>>()
   private readonly environment: ComposeEnvironment
@@ -45,22 +48,27 @@ export class ComposeProject {
   constructor(files: readonly string[], { shell, envFiles = [] }: ComposeOptions) {
     this.file = files[0]!
     const folder = dirname(resolve(this.file))
+    this.manifests = readManifests(files, (line, about) => this.remark(line, about))
     const around = ComposeEnvironment.of(shell).with(
-      envFiles.length > 0 ? envFiles : [join(folder, '.env')],
+      envFiles.length > 0 || this.manifests ? envFiles : [join(folder, '.env')],
       envFiles.length > 0 ? 'required' : 'optional',
     )
     const unset = new Set<string>()
     const name =
-      around.value('COMPOSE_PROJECT_NAME') ?? findProjectName(files, around) ?? basename(folder)
+      around.value('COMPOSE_PROJECT_NAME') ??
+      findProjectName(this.manifests ? [] : files, around) ??
+      basename(folder)
     this.name = name.toLowerCase().replaceAll(/[^a-z0-9_-]/g, '') || 'own'
     this.environment = around.withValues({ COMPOSE_PROJECT_NAME: this.name })
-    this.sections = loadProject(files, {
-      environment: this.environment,
-      folder,
-      documents: this.documents,
-      unset: (one) => unset.add(one),
-      within: [],
-    })
+    this.sections =
+      this.manifests?.sections ??
+      loadProject(files, {
+        environment: this.environment,
+        folder,
+        documents: this.documents,
+        unset: (one) => unset.add(one),
+        within: [],
+      })
     if (this.names.length === 0) throw this.errorAt(['services'], 'expected at least one service')
     for (const one of unset)
       this.remark(`variable ${one} is not set, so it is replaced by an empty string`)
@@ -69,6 +77,16 @@ export class ComposeProject {
   /** The names of all services, in file order. */
   get names(): readonly string[] {
     return Object.keys(this.sections.services)
+  }
+
+  /** The name by which users refer to a service: that of its workload if it is a pod. */
+  groupOf(service: string): string {
+    return this.manifests?.containers.get(service)?.group ?? service
+  }
+
+  /** The services that can get faults or clients. Jobs and init containers cannot. */
+  get selectable(): readonly string[] {
+    return this.names.filter((name) => !this.manifests?.containers.get(name)?.settings.isOneShot)
   }
 
   /** The environment variables that the compose files used. The command that repeats the run must set them. */
@@ -142,6 +160,7 @@ export class ComposeProject {
 
   /** Builds a one-line error that starts with the position of `path`. */
   errorAt(path: YamlPath, message: string): UsageError {
+    if (this.manifests) return this.manifests.errorAt(path, message)
     // Blame the file that contains the longest prefix of the path. On a tie, the later file wins.
     const [nearest] = this.documents
       .toReversed()
@@ -152,7 +171,7 @@ export class ComposeProject {
   /** Adds a line that is shown before the run. */
   remark(line: string, service?: string): void {
     const services = this.servicesByRemark.get(line) ?? new Set()
-    if (service !== undefined) services.add(service)
+    if (service !== undefined) services.add(this.groupOf(service))
     this.servicesByRemark.set(line, services)
   }
 

@@ -32,12 +32,14 @@ export const selectServices = (
   file: ComposeProject,
   { services, clientServices = [], helpers = [] }: WantedServices,
 ): ServiceSelection => {
-  if (services.length === 0 && file.names.length !== 1)
+  const groups = listGroups(file)
+  if (services.length === 0 && groups.length !== 1)
     throw new UsageError(
-      `${file.file}: found the services ${file.names.join(', ')}; expected --service with those that take faults`,
+      `${file.file}: found the services ${groups.join(', ')}; expected --service with those that take faults`,
     )
-  const tested = services.length === 0 ? file.names : matchServices(file, services)
-  const beside = matchServices(file, helpers)
+  const tested = services.length === 0 ? file.selectable : matchServices(file, services)
+  // Kubernetes starts everything, and its manifests declare no dependencies.
+  const beside = file.manifests ? file.names : matchServices(file, helpers)
   const serving = clientServices.length > 0 ? matchServices(file, clientServices) : tested
   const needed = new Set([...tested, ...serving, ...beside])
   for (const name of needed)
@@ -65,9 +67,9 @@ export const listContainers = (
   const names =
     size === 1 ? [service] : Array.from({ length: size }, (_, n) => `${service}-${n + 1}`)
   const serves = serving.includes(service)
-  const ownRole = serves ? 'server' : service
+  const ownRole = serves ? 'server' : file.groupOf(service)
   const role = tested.includes(service) ? ownRole : 'helper'
-  return names.map((name) => ({ name, role, serves, service }))
+  return names.map((name) => ({ name, role, serves, service: file.groupOf(service) }))
 }
 
 /** The `depends_on` and `links` edges that involve a tested service, except those of one-shot services. */
@@ -75,6 +77,10 @@ export const listDependencies = (
   file: ComposeProject,
   { tested, helpers }: ServiceSelection,
 ): readonly Dependency[] => {
+  if (file.manifests)
+    return file.manifests.calls.filter(({ from }) =>
+      tested.some((pod) => file.groupOf(pod) === from),
+    )
   const started = [...tested, ...helpers]
   const isOneShot = (name: string): boolean =>
     started.some((other) => file.service(other).depends_on?.[name]?.until === 'completed')
@@ -144,16 +150,20 @@ const refuseCycle = (
   }
 }
 
+const listGroups = (file: ComposeProject): readonly string[] => [
+  ...new Set(file.selectable.map((name) => file.groupOf(name))),
+]
+
 export const matchServices = (
   file: ComposeProject,
   globs: readonly string[],
 ): readonly string[] => {
   const found = globs.map((glob) => {
     const matches = picomatch(glob)
-    const matched = file.names.filter((name) => matches(name))
+    const matched = file.selectable.filter((name) => matches(name) || matches(file.groupOf(name)))
     if (matched.length > 0) return matched
     throw new UsageError(
-      `${file.file}: no service matches ${JSON.stringify(glob)}${suggestion(glob, file.names)}`,
+      `${file.file}: no service matches ${JSON.stringify(glob)}${suggestion(glob, listGroups(file))}`,
     )
   })
   return [...new Set(found.flat())]

@@ -1,0 +1,51 @@
+/** Adds to a container's specification the parts of a pod that a compose file cannot express. */
+import { defined } from '../../../results/defined.ts'
+import type { ContainerSettings, NodeSpec } from '../../plugin/container.ts'
+import type { Peer } from '../../plugin/members.ts'
+import type { Probe } from './probes.ts'
+
+/** Stands for a pod's address until the run has its network. */
+export const POD_ADDRESS = '{schism:pod-address}'
+
+/** The main container of a pod, or one of its init containers. */
+export interface PodContainer {
+  readonly pod: string
+  /** The name by which users refer to it: the workload's, or its own if it is an init container. */
+  readonly group: string
+  readonly isRestarted: boolean
+  readonly dataFolder: string | undefined
+  readonly probe: Probe | undefined
+  readonly settings: ContainerSettings
+}
+
+export const completeSpec = (
+  spec: NodeSpec,
+  container: PodContainer,
+  peers: readonly Peer[],
+  isHelper: boolean,
+): NodeSpec => {
+  const { pod, isRestarted, dataFolder, settings } = container
+  // The engine restarts the helpers that keep running, because schism does not watch them during the run.
+  const isLeftToEngine = isHelper && !settings.isOneShot
+  const complete: NodeSpec = {
+    ...spec,
+    ...defined({ dataFolder }),
+    ...(isRestarted && !isLeftToEngine && { isSupervised: true }),
+    settings: { ...spec.settings, ...settings, ...(isLeftToEngine && { restarts: true }) },
+  }
+  const { address } = peers.find(({ name }) => name === pod)!
+  return JSON.parse(JSON.stringify(complete).replaceAll(POD_ADDRESS, address))
+}
+
+/** Lists the probes of all pods, except those that already run as the health check of a service. */
+export const listProbes = (
+  containers: ReadonlyMap<string, PodContainer>,
+  checked: readonly { readonly name: string }[],
+): Readonly<Record<string, Probe>> =>
+  Object.fromEntries(
+    [...containers].flatMap(([name, { probe }]) =>
+      probe === undefined || (probe.kind === 'exec' && checked.some((one) => one.name === name))
+        ? []
+        : [[name, probe]],
+    ),
+  )
