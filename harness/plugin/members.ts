@@ -11,6 +11,9 @@ export interface Member {
   readonly service?: string
 }
 
+/** The role of a helper that has ended before the run begins. Faults do not choose its links. */
+export const JOB_ROLE = 'job'
+
 /** Members of the role or service `from` connect to members of `to`, such as workers to their database. */
 export interface Dependency {
   readonly from: string

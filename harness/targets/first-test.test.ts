@@ -1,8 +1,10 @@
 /** `schism init` in a project with a compose file, and the services that a test file chooses by default. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { buildTopology } from '../run/schedule/topology.ts'
 import { commandIn } from '../testing/command.ts'
 import { loadSystem } from './resolve.ts'
 
@@ -85,4 +87,12 @@ test('"schism test" does not choose among several tests', async () => {
   const { schism } = createProject({ 'a.schism.ts': '', 'b.schism.js': '' })
   const stderr = expect.stringContaining('found the tests a.schism.ts, b.schism.js')
   expect(await schism('test')).toMatchObject({ exitCode: 254, stderr })
+})
+
+test('faults do not choose the links of a service that has ended before the run', async () => {
+  const { cwd } = createProject({ 'c.yaml': COMPOSE })
+  const userSystem = { compose: [join(cwd, 'c.yaml')], services: ['web'], client: 'http' }
+  const { system } = await loadSystem({ system: '', userSystem })
+  expect(system.helpers!.map(({ name }) => name)).toEqual(['migrate'])
+  expect(buildTopology(system, 1).helpers).toEqual([])
 })

@@ -2,10 +2,10 @@
 import { posix } from 'node:path'
 import type { Protocol } from '../../plugin/protocol.ts'
 import type { ComposeProject } from './read.ts'
-import { matchServices, type WantedServices } from './select.ts'
+import { isJob, matchServices, type WantedServices } from './select.ts'
 import { listTcpPorts } from './spec.ts'
 
-/** `job`: another service waits for its end. `idle`: it only holds commands. `optional`: it starts only with a profile. */
+/** `job`: it ends when its work is done. `idle`: it only holds commands. `optional`: it starts only with a profile. */
 export type ServiceRole = 'application' | 'database' | 'job' | 'idle' | 'optional'
 
 /** Matches the names of images and programs of databases, caches and brokers. */
@@ -24,9 +24,7 @@ const IDLE = /\b(sleep (inf(inity)?|\d{4,})|tail -[fF] \/dev\/null)$/
 
 export const findRole = (file: ComposeProject, name: string): ServiceRole => {
   if (file.hasProfile(name)) return 'optional'
-  const isAwaited = (other: string): boolean =>
-    !file.hasProfile(other) && file.service(other).depends_on?.[name]?.until === 'completed'
-  if (file.names.some(isAwaited)) return 'job'
+  if (isJob(file, name)) return 'job'
   const { image = '', build, entrypoint = [], command = [] } = file.service(name)
   const argv = [...entrypoint, ...command]
   if (IDLE.test(argv.join(' ').trim())) return 'idle'
@@ -60,7 +58,7 @@ const mayBeOneShot = (file: ComposeProject, name: string): boolean => {
   const isNeeded = (other: string): boolean =>
     !file.hasProfile(other) && file.service(other).depends_on?.[name] !== undefined
   const isWaiting = depends_on !== undefined || /health|check|setup|init|ready/.test(name)
-  return isWaiting && !isCalled && !file.names.some(isNeeded)
+  return !file.manifests && isWaiting && !isCalled && !file.names.some(isNeeded)
 }
 
 /** Fills in the services that the user has not chosen. A client of the whole project starts all, as `docker compose up` does. */
@@ -77,7 +75,12 @@ export const completeSelection = (
       : listByRole(file, 'application')
   const services = firstFilled(asked.services, usual, servers, file.names)
   const front = findFrontService(file, matchServices(file, services))
-  const usualClients = runs === 'commands' ? listByRole(file, 'idle') : [front ?? []].flat()
+  const usualClients =
+    runs === 'commands'
+      ? listByRole(file, 'idle')
+      : front === undefined
+        ? []
+        : [file.groupOf(front)]
   const helpers = listByRole(file, 'application', 'database', 'job', 'idle')
   return {
     services,

@@ -5,7 +5,7 @@
 import picomatch from 'picomatch'
 import { UsageError } from '../../base/errors.ts'
 import { suggestion } from '../../base/suggestion.ts'
-import type { Dependency, Member } from '../../plugin/members.ts'
+import { type Dependency, JOB_ROLE, type Member } from '../../plugin/members.ts'
 import type { ComposeProject } from './read.ts'
 
 export interface ServiceSelection {
@@ -53,6 +53,14 @@ export const selectServices = (
   return { tested, serving, helpers: [...needed].filter((name) => !tested.includes(name)) }
 }
 
+/** Whether a service ends when its work is done: a Job, an init container, or one whose end another service waits for. */
+export const isJob = (file: ComposeProject, name: string, among = file.names): boolean =>
+  !file.selectable.includes(name) ||
+  among.some(
+    (other) =>
+      !file.hasProfile(other) && file.service(other).depends_on?.[name]?.until === 'completed',
+  )
+
 /**
  * The containers of a service. Nodes with the same role count as replicas of each other, so they can restore a wiped disk.
  * All services that get both faults and clients (say `node1`, `node2`, `node3`) share the role `server`. Any other tested
@@ -61,14 +69,15 @@ export const selectServices = (
 export const listContainers = (
   file: ComposeProject,
   service: string,
-  { tested, serving }: ServiceSelection,
+  { tested, serving, helpers }: ServiceSelection,
   size = countReplicas(file, service),
 ): readonly Member[] => {
   const names =
     size === 1 ? [service] : Array.from({ length: size }, (_, n) => `${service}-${n + 1}`)
   const serves = serving.includes(service)
   const ownRole = serves ? 'server' : file.groupOf(service)
-  const role = tested.includes(service) ? ownRole : 'helper'
+  const helperRole = isJob(file, service, [...tested, ...helpers]) ? JOB_ROLE : 'helper'
+  const role = tested.includes(service) ? ownRole : helperRole
   return names.map((name) => ({ name, role, serves, service: file.groupOf(service) }))
 }
 
@@ -82,8 +91,7 @@ export const listDependencies = (
       tested.some((pod) => file.groupOf(pod) === from),
     )
   const started = [...tested, ...helpers]
-  const isOneShot = (name: string): boolean =>
-    started.some((other) => file.service(other).depends_on?.[name]?.until === 'completed')
+  const isOneShot = (name: string): boolean => isJob(file, name, started)
   return started
     .flatMap((from) => [...new Set(listDirectDependencies(file, from))].map((to) => ({ from, to })))
     .filter(({ from, to }) => tested.includes(from) || tested.includes(to))
