@@ -116,7 +116,7 @@ describe('a cluster from a compose file, through the tunnel', () => {
   test('rejects invalid plans, unprepared faults, and a fault that is already active', async () => {
     const targets = ['web']
     // @ts-expect-error the plan lacks a field
-    await expect(cluster.inject('stop', { targets })).rejects.toThrow('stop.plan.graceMs: expected')
+    await expect(cluster.inject('clock-jump', { targets })).rejects.toThrow('clock-jump.plan.ms: ')
     // @ts-expect-error there is no such fault
     await expect(cluster.inject('kil', { targets })).rejects.toBeInstanceOf(UsageError)
     await expect(cluster.inject('disk-full', { targets })).rejects.toThrow("faults: ['disk-full']")

@@ -37,7 +37,8 @@ test('a caller injects a fault, records calls, gets a verdict, and leaves nothin
   })
   const ended = caller.then(({ stderr }) => Promise.reject(new Error(stderr)))
   const [line] = await Promise.race([once(createInterface(caller.stdout), 'line'), ended])
-  const { url, token } = jsonOutputSchemas.cluster.parse(JSON.parse(line))
+  const { url, token } = JSON.parse(line)
+  expect(jsonOutputSchemas.cluster!.safeParse(JSON.parse(line)).error).toBeUndefined()
   const send = async (request: string, body?: object, key = token) => {
     const [method = '', path] = request.split(' ')
     const headers = { authorization: `Bearer ${key}` }
