@@ -96,3 +96,15 @@ test('faults do not choose the links of a service that has ended before the run'
   expect(system.helpers!.map(({ name }) => name)).toEqual(['migrate'])
   expect(buildTopology(system, 1).helpers).toEqual([])
 })
+
+test('a project may lie in a folder whose name has a colon', async () => {
+  const cwd = mkdtempSync(join(root, 'run:1-'))
+  writeFileSync(
+    join(cwd, 'c.yaml'),
+    'services: { web: { image: web, expose: [80], volumes: [".:/app:ro"] } }',
+  )
+  const userSystem = { compose: [join(cwd, 'c.yaml')], services: [], client: 'http' }
+  const { system } = await loadSystem({ system: '', userSystem })
+  const peer = { ...system.members(1)[0]!, address: '127.0.0.1' }
+  expect(system.spec(peer, [peer], {}).settings!.binds).toEqual([{ from: cwd, to: '/app' }])
+})

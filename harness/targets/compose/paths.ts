@@ -37,7 +37,13 @@ const mountOf = (volume: unknown, at: (path: unknown) => unknown): unknown => {
     return volume.type === 'bind' ? { ...volume, source: at(volume.source) } : volume
   if (typeof volume !== 'string') return volume
   const [from = '', ...rest] = splitAtColons(volume)
-  return /^[./~]/.test(from) && rest.length > 0 ? [at(from), ...rest].join(':') : volume
+  if (!/^[./~]/.test(from) || rest.length === 0) return volume
+  const [target, mode = ''] = rest
+  const source = String(at(from))
+  // The short form cannot hold a folder whose name has a colon.
+  return splitAtColons(source).length === 1
+    ? [source, ...rest].join(':')
+    : { type: 'bind', source, target, read_only: mode.split(',').includes('ro') }
 }
 
 /** Resolves the `file` of a config or secret. */
