@@ -10,6 +10,7 @@ import { backends } from '../backends/index.ts'
 import { EnvironmentError } from '../base/errors.ts'
 import { withTempFolder } from '../base/temp-folder.ts'
 import { withLocalExecutor } from '../executor/local.ts'
+import { cleanLogs } from '../run/clean-records.ts'
 import { describeDivergence } from '../search/minimize/divergence.ts'
 import { findStop, type StopAt } from '../search/replay/stop-at.ts'
 import { warn } from './command.ts'
@@ -39,7 +40,8 @@ export const replayWithStop = async (
         const printLine = (line: string) => progress.printLine(line)
         printLine(`stopped at ${says}`)
         const request = { folder: join(store, 'stopped'), command, printLine, signal }
-        exitCode = await backends[run.backend].openShell!(stopped, request)
+        const saveLogs = (logs: string) => stopped.saveLogs(logs).then(() => cleanLogs(logs))
+        exitCode = await backends[run.backend].openShell!({ ...stopped, saveLogs }, request)
         ended.abort()
       }
       const { verdict } = await executor.run(

@@ -93,6 +93,23 @@ test('--stop-at shows the files, the logs and the untraced process of a node at 
   expect(read('seen')).toMatch(/^2\n\S+ 1\n\S+ 2\nName:.*State:\tT.*TracerPid:\t0/s)
 })
 
+test('--stop-at masks secrets in the logs and in the list of processes', async () => {
+  const withSecret = commandIn({ cwd, env: { DB_PASSWORD: 'hunter2-horse' } })
+  await withSecret(
+    'test',
+    ...writeScript('echo login hunter2-horse >&2; sh -c "sleep 5; true" hunter2-horse &'),
+  )
+  await withSecret(
+    'replay',
+    'latest',
+    '--stop-at=0.5s',
+    '--exec',
+    'cat logs/n0.log processes > $SCHISM_CWD/seen',
+  )
+  expect(read('seen')).toMatch(/login .*sleep 5; true/s)
+  expect(read('seen')).not.toContain('hunter2-horse')
+})
+
 test('a branch repeats the run up to its moment, and then gives messages other delays', async () => {
   const words =
     '-w broadcast --nodes 2 --time-limit 1 -o settle-ms=99 --latency 9 --latency-dist uniform'

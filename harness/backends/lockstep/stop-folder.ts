@@ -1,9 +1,11 @@
 /** The shell of `schism replay --stop-at`, and the folder in which it opens. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { files } from '../../../results/store.ts'
+import { maskSecrets } from '../../base/secrets.ts'
 import type { StoppedRun } from '../controls.ts'
 
 /** Creates the folder with the logs, a list of the processes, and each node's files and gdb script. */
@@ -27,7 +29,7 @@ export const createStopFolder = async (
   const rows = nodes.flatMap(({ name, pids }) =>
     pids.map((pid) => `${name} ${pid} ${readArgv(pid)}\n`),
   )
-  writeFileSync(join(folder, 'processes'), rows.join(''))
+  writeFileSync(join(folder, 'processes'), maskSecrets(rows.join('')))
 }
 
 /** Runs the command, or else an interactive shell, and returns its exit code. An abort hangs the shell up. */
