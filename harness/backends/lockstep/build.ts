@@ -14,7 +14,7 @@ const SOURCES = join(import.meta.dirname, 'supervisor')
 const builds = new Map<string, Promise<string>>()
 
 /**
- * Returns the path of the supervisor, and builds it if the cache lacks it. That takes about two seconds.
+ * Returns the path of the supervisor, and builds it if the cache lacks it. That takes a few seconds.
  * @param flags more flags for the compiler, such as sanitizers
  * @throws EnvironmentError if there is neither a C compiler nor Docker, or the build fails
  */

@@ -112,6 +112,8 @@ const createEntry = (root: string, header: Header, content: Buffer): string | un
   const { type, name, mode, linkname } = header
   if (!['directory', 'file', 'symlink', 'link'].includes(type) || /^\.?\/?$/.test(name))
     return undefined
+  // The archive's reader replaces bytes that are not UTF-8, so two such names may have become the same.
+  if (`${name}${type === 'link' ? linkname : ''}`.includes('\ufffd')) return undefined
   const path = locate(root, name)
   if (type === 'directory') mkdirSync(path)
   else if (type === 'file') writeFileSync(path, content, { flag: 'wx' })
