@@ -21,7 +21,9 @@ const play = async (
   const started: string[] = []
   const pairs = new Set<string>()
   const running: string[] = []
-  const commands = Object.keys(template).map((name) => ({ name, node: 'n1' }))
+  const commands = Object.keys(template).flatMap((name) =>
+    ['n1', 'n2'].map((node) => ({ name, node })),
+  )
   const verdict = await runStore({
     catalog,
     workload,
@@ -60,8 +62,8 @@ test('parallel drivers overlap, a serial one runs alone, and the final checks ru
   })
   expect(verdict.outcome).toBe('valid')
   expect(pairs).toEqual(['anytime parallel', 'anytime serial', 'parallel parallel'])
-  expect(started.slice(-2)).toEqual(['finally_f', 'eventually_e'])
-  expect(started.filter((name) => name === 'eventually_e')).toHaveLength(1)
+  expect(started.slice(-4)).toEqual(['finally_f', 'finally_f', 'eventually_e', 'eventually_e'])
+  expect(started.filter((name) => name === 'eventually_e')).toHaveLength(2)
   expect(verdict.notes).toContain('this run did not use the templates: other')
 })
 
@@ -80,7 +82,7 @@ test('a run has either the singleton driver, once, or the other drivers', async 
 
 test('after a driver was killed, only the eventually checks run', async () => {
   const { verdict, started } = await play({ singleton_driver_s: { ms: 60_000 }, ...CHECKS })
-  expect(verdict.outcome).toBe('valid')
+  expect(verdict.outcome).toBe('unknown')
   expect(started).toContain('eventually_e')
   expect(started).not.toContain('finally_f')
 })
@@ -92,7 +94,7 @@ test.each(['parallel_driver_p', ...Object.keys(CHECKS)])(
     expect(verdict.anomalies).toMatchObject([
       {
         type: 'command-failed',
-        summary: expect.stringMatching(`^${name} on n1 exited with 1 at .*: one; two$`),
+        summary: expect.stringMatching(`^${name} on n. exited with 1 at .*: one; two$`),
       },
     ])
   },
@@ -109,11 +111,7 @@ test.each<[string, Record<string, Behaviour>, string]>([
     { parallel_driver_p: {}, eventually_e: { ms: 60_000 } },
     'eventually_e did not end',
   ],
-  [
-    'the only check is skipped',
-    { singleton_driver_s: { ms: 60_000 }, finally_f: {} },
-    'no final check',
-  ],
+  ['the only check is skipped', { singleton_driver_s: { ms: 60_000 }, finally_f: {} }, 'only 0 of'],
   [
     'every driver asks to stop the faults',
     { parallel_driver_p: { exitCode: 1, stopsFaults: true } },

@@ -129,8 +129,9 @@ const generateChecks = (progress: Progress, random: Random): Generator<Antithesi
     ...(progress.hasKilled ? [] : progress.list('finally_')),
     ...progress.list('eventually_'),
   ]
-  const distinct = all.filter((one, at) => all.findIndex(({ name }) => name === one.name) === at)
-  return phases(...distinct.map((command) => once(toCall(command, random.fork(command.name)))))
+  return phases(
+    ...all.map((command) => once(toCall(command, random.fork(`${command.node} ${command.name}`)))),
+  )
 }
 
 export default defineWorkload({

@@ -140,9 +140,12 @@ export const templateChecker: Checker = withRules(
       [
         unexecuted && `a command could not be executed: ${describe(unexecuted)}`,
         unfinished && `${unfinished.invoke.f} did not end: ${unfinished.completion?.error}`,
-        hasFinished && (checks === 0 || checked > 0)
+        hasFinished && checked >= checks
           ? undefined
-          : { code: 'no-final-reads', reason: 'no final check of the template has run' },
+          : {
+              code: 'no-final-reads',
+              reason: `only ${checked} of the template's ${checks} final checks have run; finally_ needs drivers that end by themselves`,
+            },
       ],
       { commands: judged.length, drivers, checks: checked, tested: drivers + checked },
       undefined,

@@ -1,5 +1,10 @@
 /** Runs the commands of a test template inside their containers. It needs only `sh` and a few POSIX tools there. */
-import type { Cluster, CommandResult, TemplateCommand } from '../../../harness/index.ts'
+import {
+  type Cluster,
+  type CommandResult,
+  DefiniteError,
+  type TemplateCommand,
+} from '../../../harness/index.ts'
 
 const TEMPLATES = '/opt/antithesis/test/v1'
 const OUTPUT_BYTES = 2000
@@ -49,6 +54,9 @@ export interface CommandRequest extends TemplateCommand {
   readonly isQuiet: boolean
 }
 
+/** What the engine and the supervisor say if a container cannot start a command. */
+const NEVER_STARTED = /\bis (paused|not running|restarting)\b|in a paused (state|container)/
+
 let started = 0
 
 /** Runs a command to its end. If the signal aborts, it is killed with its children. @throws if its container ends */
@@ -69,6 +77,8 @@ export const runCommand = async (
     return mark === 'unjudged' ? { ...result, stopsFaults: true } : result
   } catch (cause) {
     const reason = String(Object(cause).message).replace(/^.*ended with/s, 'its shell ended with')
+    if (NEVER_STARTED.test(reason))
+      throw new DefiniteError(`${name} did not start, because ${node} is paused or down`)
     throw new Error(`${name} did not run to its end on ${node}: ${reason}`)
   } finally {
     signal.removeEventListener('abort', kill)
