@@ -44,6 +44,7 @@ export default defineTest({
 
   // 1. Create what the actions need, or log in. The actions get the result as app.setup.
   // setup: (app) => app.post('/accounts', { name: 'test', balance: 100 }),
+  // headers: { 'x-api-key': 'test' },
 
   // 2. Replace this action with what your clients do. A path goes to http://${front.service}:${front.port}.
   actions: {

@@ -30,6 +30,7 @@ import type { NodeLog } from './log-excerpt.ts'
 import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from './measure.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
 import {
+  actionView,
   buildProof,
   formatOperationCells,
   operationHeaders,
@@ -255,9 +256,10 @@ const wholeRunLines = (
 ): readonly string[] | undefined => {
   const calls = run?.schedule.calls?.length
   if (calls === undefined || calls + events.faults.length > WHOLE_RUN_MAX) return undefined
+  const view = run?.claim.model === 'invariants' ? actionView : operationView
   const operations = [...history.operations()].slice(0, calls).map((one) => {
     const [, process, f, key, value, outcome, node, took] = formatOperationCells(
-      operationView(history, one, VALUE_WIDTH),
+      view(history, one, VALUE_WIDTH),
       3,
     )
     const call = [f, key, value].filter((text) => text !== '').join(' ')

@@ -217,6 +217,6 @@ const meanings: Readonly<Record<string, string>> = {
   transfers: 'had balances that match its transfers',
   'leader-agreement': 'agreed on a leader',
   progress: 'made progress',
-  actions: 'answered every kind of action',
+  actions: 'failed no assertion',
   antithesis: 'passed its test template',
 }

@@ -2,7 +2,9 @@
  * Looks up the operations that prove an anomaly, by the `index` values that the checker reported, and the faults and leader
  * changes around them. This is enough to verify the violation by hand.
  */
+
 import type { History, Operation } from '../../checkers/core/history/history.ts'
+import { INVARIANT_PREFIX } from '../rules.ts'
 import type { FoundAnomaly } from '../run.ts'
 import { lowerBound } from './numbers.ts'
 import { formatAssignment, formatPoll, narrowPolls } from './polls.ts'
@@ -42,14 +44,18 @@ export const buildProof = (
     .flatMap((index) => operationAt(history, index) ?? [])
   const wrong =
     all.find(({ invoke }) => invoke.index === stuck) ??
+    all.findLast(({ invoke }) => anomaly.checker === INVARIANT_PREFIX + invoke.f) ??
     // In a proof of silence, the answer is the one operation that was right.
     (anomaly.type === 'no-progress' ? undefined : findWrongRead(all)) ??
     (BLAMES_LAST.includes(anomaly.type) ? all.at(-1) : undefined)
   // When truncating the proof, always keep the contradicting operation and the last operation (often the final read).
   const chosen = new Set([...new Set([wrong ?? all.at(-1), all.at(-1), ...all])].slice(0, limit))
+  const isOfTest = anomaly.checker.startsWith(INVARIANT_PREFIX) || anomaly.checker === 'actions'
   const shown = narrowPolls(all.filter((one) => chosen.has(one)))
   const operations = shown.map((operation) => {
-    const view = operationView(history, operation, width, findFocus(operation, shown, anomaly))
+    const view = isOfTest
+      ? actionView(history, operation, width)
+      : operationView(history, operation, width, findFocus(operation, shown, anomaly))
     const missing =
       view.index === wrong?.invoke.index ? findMissing(operation, all, anomaly) : undefined
     return missing === undefined ? view : { ...view, value: missing, shortValue: missing }
@@ -163,6 +169,20 @@ export const operationView = (
   /** The completion time. Undefined if the operation never completed. */
   toNs: completion?.time,
 })
+
+/** Like `operationView`, with both the input and the result, because the result of a user's action does not repeat its input. */
+export const actionView = (
+  history: History,
+  operation: Operation,
+  width: number,
+): OperationView => {
+  const { invoke, completion, outcome } = operation
+  const parts = [invoke.value, outcome === 'ok' ? completion!.value : null].filter(
+    (part) => part != null,
+  )
+  const value = parts.map((part) => formatValue(part, Math.floor(width / parts.length))).join(' → ')
+  return { ...operationView(history, operation, width), value }
+}
 
 /** The columns of a table of operations, on the console and on the page. */
 export const operationHeaders: readonly string[] = [

@@ -28,9 +28,19 @@ const sources = readdirSync(SHOP_EXAMPLE, { recursive: true, encoding: 'utf8' })
       !/node_modules|results/.test(path.slice(SHOP_EXAMPLE.length)) && statSync(path).isFile(),
   )
 
+/** The folders of the shop that only some checks use. The name of such a check begins with its folder's. */
+const OWN_FOLDERS = ['template', 'python', 'go', 'chart']
+
+const listSources = (check: string): readonly string[] =>
+  sources.filter((path) =>
+    OWN_FOLDERS.every(
+      (folder) => check.startsWith(folder) || !path.startsWith(join(SHOP_EXAMPLE, folder)),
+    ),
+  )
+
 const defineCheck = (name: string, run: (shop: string) => Promise<Outcome>): Check => ({
   name,
-  digest: digest(sources, name),
+  digest: digest(listSources(name), name),
   run: async ({ folder }) => {
     await installShop(join(folder, 'shop'))
     return run(join(folder, 'shop'))
@@ -125,10 +135,10 @@ export const shop: Part = {
         ),
       ]
     }),
-    defineCheck('pytest', (shop) =>
+    defineCheck('python: pytest', (shop) =>
       runOtherTest(shop, 'no-payment-key', ['pytest', '-q', 'python']),
     ),
-    defineCheck('go test', (shop) =>
+    defineCheck('go: go test', (shop) =>
       runOtherTest(shop, 'no-lock', ['sh', '-c', 'cd go && go test -count=1']),
     ),
     defineCheck('chart: correct', (shop) =>

@@ -24,8 +24,24 @@ const assertionRule: Rule = onlyIfBroken({
   situation: countedAs('ok', 'an action that succeeded'),
 })
 
+const explainUntested = (
+  action: string,
+  calls: readonly Operation[],
+  isWriter: boolean,
+): string | undefined => {
+  const results = calls.flatMap(({ outcome, completion }) =>
+    outcome === 'ok' ? [completion!.value] : [],
+  )
+  if (results.length === 0) return explainNoAnswer(`the action ${action}`, calls)
+  if (isWriter || results.some((result) => result !== null)) return undefined
+  return `the read-only action ${action} returned nothing in all ${results.length} calls, as a GET does for 404`
+}
+
 /** Reports the first failed assertion of each action. The verdict is unknown if an action never succeeded. */
-export const createActionsChecker = (actions: readonly string[]): Checker =>
+export const createActionsChecker = ({
+  actions,
+  writers,
+}: Pick<InvariantContext, 'actions' | 'writers'>): Checker =>
   withRules([assertionRule], (history) => {
     const all = actions.map((action) => ({ action, calls: listOperations(history, [action]) }))
     const anomalies = all.map(({ action, calls }): Anomaly | undefined => {
@@ -36,14 +52,10 @@ export const createActionsChecker = (actions: readonly string[]): Checker =>
       const summary = `${action} ${quoteValue(value)} at ${formatTime(time)}: ${message}`
       return { type: assertionRule.name, summary, ops: [index] }
     })
-    const reasons = all.map(({ action, calls }) =>
-      calls.some(({ outcome }) => outcome === 'ok')
-        ? undefined
-        : ({
-            code: 'too-few-operations',
-            reason: explainNoAnswer(`the action ${action}`, calls),
-          } as const),
-    )
+    const reasons = all.map(({ action, calls }) => {
+      const reason = explainUntested(action, calls, writers.includes(action))
+      return reason === undefined ? undefined : ({ code: 'too-few-operations', reason } as const)
+    })
     return makeVerdict(anomalies, reasons, {}, undefined)
   })
 

@@ -15,7 +15,7 @@ import {
   quoteValue,
   toActionCall,
 } from './calls.ts'
-import { readFinalAnswers } from './settling.ts'
+import { measureHeldMs, readFinalAnswers, STABLE_MS } from './settling.ts'
 
 /** What a condition knows beside the answer. */
 export interface CheckContext {
@@ -33,6 +33,8 @@ export interface InvariantContext {
   readonly name: string
   /** The names of all actions. */
   readonly actions: readonly string[]
+  /** Those that may change something. */
+  readonly writers: readonly string[]
   /** How long a wrong answer must stay the same at the end of a run before it is a violation, ms. */
   readonly settleMs: number
 }
@@ -74,21 +76,46 @@ export const listAnswers = (history: History, source: string): readonly Operatio
   throw new NotInModel(explainNoAnswer(`"${source}"`, queries))
 }
 
+/** A proof names at most this many calls beside the wrong answer. */
+const MAX_SUSPECTS = 12
+
+/** The proof of the first wrong answer: that answer, the right one before it, and the writes that may have come between them. */
+export const proveFirstWrong = (
+  history: History,
+  { writers }: InvariantContext,
+  answers: readonly Operation[],
+  wrong: Operation,
+): readonly number[] => {
+  const right = answers.findLast(({ completion }) => completion!.index < wrong.invoke.index)
+  const since = right?.invoke.index ?? -1
+  const writes = listOperations(history, writers).filter(
+    ({ invoke, completion, outcome }) =>
+      outcome !== 'fail' &&
+      invoke.index < wrong.completion!.index &&
+      (completion?.index ?? Infinity) > since,
+  )
+  const indices = [...(right ? [right] : []), ...writes.slice(-MAX_SUSPECTS), wrong].map(
+    ({ invoke }) => invoke.index,
+  )
+  return [...new Set(indices)].sort((a, b) => a - b)
+}
+
 const describe = ({ invoke, completion }: Operation, problem: string): string =>
   findFailedAssertion(completion!.value) === undefined
-    ? `at ${formatTime(invoke.time)}, the answer was ${quoteValue(completion!.value)}: ${problem}`
+    ? `at ${formatTime(invoke.time)}, ${problem}; the answer was ${quoteValue(completion!.value)}`
     : `at ${formatTime(invoke.time)}, ${problem}`
 
 /** @param source the query or the action whose answers must meet the condition */
 export const createAlwaysChecker = (
-  { name, actions: names }: InvariantContext,
+  context: InvariantContext,
   source: string,
   condition: Condition,
 ): Checker =>
   asInvariant(
-    name,
+    context.name,
     ANSWERS_AFTER_ACTION,
-    defineChecker(`"${name}"`, (history, meter) => {
+    defineChecker(`"${context.name}"`, (history, meter) => {
+      const { name, actions: names } = context
       const actions = listOperations(history, names)
       // `createActionsChecker` reports the failed assertions of actions.
       const answers = listAnswers(history, source).filter(
@@ -112,7 +139,7 @@ export const createAlwaysChecker = (
       const anomaly: Anomaly | undefined = first && {
         type: 'invariant',
         summary: describe(first.answer, first.problem) + more,
-        ops: [first.answer.invoke.index],
+        ops: proveFirstWrong(history, context, answers, first.answer),
       }
       const stats = { answers: answers.length, tested: countAnswersAfterAction(answers, actions) }
       return makeVerdict([anomaly], [undecided], stats, undefined)
@@ -137,7 +164,15 @@ export const createEventuallyChecker = (
       const tested = isTrivial(last.completion!.value)
         ? 0
         : countAnswersAfterAction([last], actions)
-      if (problem === undefined) return { valid: true, stats: { tested } }
+      if (problem === undefined) {
+        const heldMs = measureHeldMs(
+          final.answers,
+          (one) => judgeAnswer(condition, one, actions) === undefined,
+        )!
+        const isStable = heldMs >= Math.min(STABLE_MS, context.settleMs)
+        const unstable = `"${context.name}" held for only ${formatTime(heldMs * 1e6)}, so the system had not settled`
+        return makeVerdict([], [isStable ? undefined : unstable], { tested }, undefined)
+      }
       const { unchangedMs, reason } = final.measure((value) => value)
       if (reason !== undefined) return makeVerdict([], [reason], { tested }, undefined)
       const summary = `${describe(last, problem)}. It had not changed for ${formatTime(unchangedMs * 1e6)} without faults`

@@ -1,8 +1,11 @@
 /** The invariant that a total is conserved. It is Jepsen's bank test, so the `bank` checker judges it. */
+
 import type { Checker } from '../../core/checker.ts'
 import type { Operation } from '../../core/history/history.ts'
 import { NotInModel } from '../../core/model.ts'
+import { formatTime } from '../../shared/format.ts'
 import { runWithinLimits } from '../../shared/limits.ts'
+import { sumBalances } from '../bank/accounts.ts'
 import { createBankChecker } from '../bank/index.ts'
 import { asInvariant, listOperations, quoteValue, rewriteHistory } from './calls.ts'
 import {
@@ -10,6 +13,7 @@ import {
   countAnswersAfterAction,
   type InvariantContext,
   listAnswers,
+  proveFirstWrong,
 } from './conditions.ts'
 
 /** SQL drivers return sums and decimals as text. */
@@ -27,27 +31,39 @@ const readAmounts = ({ completion }: Operation): readonly number[] | undefined =
 
 /** @param source the query or the action that returns the total, or its parts as a list or by name */
 export const createConservedChecker = (
-  { name, actions }: InvariantContext,
+  context: InvariantContext,
   source: string,
   total: number,
 ): Checker =>
-  asInvariant(name, ANSWERS_AFTER_ACTION, (history, limits) =>
-    runWithinLimits(`"${name}"`, () => {
+  asInvariant(context.name, ANSWERS_AFTER_ACTION, (history, limits) =>
+    runWithinLimits(`"${context.name}"`, () => {
       const answers = listAnswers(history, source)
       const reads = answers.flatMap((original) => {
         const result = readAmounts(original)
         return result === undefined ? [] : [{ original, f: 'read', value: null, result }]
       })
-      const verdict = createBankChecker({ total, negative: 'allowed' })(
-        rewriteHistory(reads),
-        limits,
-      )
+      const check = (some: typeof reads) =>
+        createBankChecker({ total, negative: 'allowed' })(rewriteHistory(some), limits)
+      const verdict = check(reads)
+      const stats = {
+        ...verdict.stats,
+        tested: countAnswersAfterAction(answers, listOperations(history, context.actions)),
+      }
+      // The bank checker reports the worst read, but the first one is nearest to the cause.
+      const first =
+        verdict.valid === false ? reads.find((read) => check([read]).valid === false) : undefined
+      if (first !== undefined) {
+        const { original, result } = first
+        const found = `the total was ${sumBalances(result)} instead of ${total}`
+        const count = `${verdict.stats?.['wrong-total']} of ${reads.length} answers were wrong`
+        const summary = `at ${formatTime(original.invoke.time)}, ${found}: ${quoteValue(original.completion!.value)} (${count})`
+        const ops = proveFirstWrong(history, context, answers, original)
+        return { valid: false, anomalies: [{ type: 'wrong-total', summary, ops }], stats }
+      }
       const odd = answers.find((answer) => readAmounts(answer) === undefined)
-      if (odd !== undefined && verdict.valid !== false)
-        throw new NotInModel(
-          `the answer was ${quoteValue(odd.completion!.value)}, expected a number, or numbers in a list or an object`,
-        )
-      const tested = countAnswersAfterAction(answers, listOperations(history, actions))
-      return { ...verdict, stats: { ...verdict.stats, tested } }
+      if (odd === undefined) return { ...verdict, stats }
+      throw new NotInModel(
+        `the answer was ${quoteValue(odd.completion!.value)}, expected a number, or numbers in a list or an object`,
+      )
     }),
   )

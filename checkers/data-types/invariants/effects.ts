@@ -81,6 +81,25 @@ const explain = (
   }
 }
 
+/** A retry may repeat an effect at any time until the system has settled. */
+const explainShortWatch = (answers: readonly Operation[], { name, settleMs }: InvariantContext) => {
+  const watchedNs = answers.at(-1)!.invoke.time - answers[0]!.invoke.time
+  return watchedNs >= settleMs * 1e6
+    ? undefined
+    : `"${name}" was watched for only ${formatTime(watchedNs)} after the last fault`
+}
+
+/** Whether an answer lists the key of a call twice. More answers cannot undo that. */
+export const hasRepeatedEffect = (
+  answer: unknown,
+  calls: readonly Operation[],
+  keyed: KeyedAction,
+): boolean => {
+  const byKey = groupByKey(calls, keyed)
+  const effects = readKeys(answer).filter((key) => byKey.has(key))
+  return new Set(effects).size < effects.length
+}
+
 /** The invariant's query returns the key of each effect. Keys that no call had are ignored, because they may be older data. */
 export const createExactlyOnceChecker = (context: InvariantContext, keyed: KeyedAction): Checker =>
   asInvariant(
@@ -104,7 +123,9 @@ export const createExactlyOnceChecker = (context: InvariantContext, keyed: Keyed
         const read = { original: final.last, f: 'read', value: null, result: effects }
         const verdict = createSetChecker({})(rewriteHistory([...adds, read]), limits)
         const stats = { acknowledged: calls.filter(isAcknowledged).length, effects: effects.length }
-        if (verdict.valid !== false) return { ...verdict, stats }
+        if (verdict.valid === 'unknown') return { ...verdict, stats }
+        if (verdict.valid)
+          return makeVerdict([], [explainShortWatch(final.answers, context)], stats, undefined)
         const { reason } = final.measure((answer) => listMissingEffects(answer, calls, keyed))
         const anomalies = verdict.anomalies
           .filter(({ type }) => type !== 'lost' || reason === undefined)

@@ -12,6 +12,18 @@ import { explainNoAnswer, listOperations } from './calls.ts'
 /** Picks the part of an answer whose changes show that the system still makes progress. */
 export type Progress = (value: unknown) => unknown
 
+/** An invariant must hold this long at the end of a run, or for the settling time if that is shorter; ms. */
+export const STABLE_MS = 2000
+
+/** How long the last answers have all been right, ms. Undefined if the last one is wrong. */
+export const measureHeldMs = (
+  answers: readonly Operation[],
+  holds: (answer: Operation) => boolean,
+): number | undefined => {
+  const first = answers[answers.findLastIndex((answer) => !holds(answer)) + 1]
+  return first && (answers.at(-1)!.invoke.time - first.invoke.time) / 1e6
+}
+
 /** How long the last answers have been the same, ms. */
 export const measureUnchangedMs = (answers: readonly Operation[], progress: Progress): number => {
   const stateOf = ({ completion }: Operation): string => formatValue(progress(completion!.value))
@@ -25,6 +37,7 @@ type FinalAnswers =
   | { readonly last: undefined; readonly reason: UnknownReason }
   | {
       readonly last: Operation
+      readonly answers: readonly Operation[]
       /** `reason` is set if the system has not settled. */
       measure(progress: Progress): { unchangedMs: number; reason: string | undefined }
     }
@@ -45,6 +58,7 @@ export const readFinalAnswers = (
   }
   return {
     last,
+    answers,
     measure: (progress) => {
       const unchangedMs = measureUnchangedMs(answers, progress)
       const waited = formatTime(last.invoke.time - queries[0]!.invoke.time)

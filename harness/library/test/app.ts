@@ -11,6 +11,7 @@ export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
   /** Chooses among the containers of a service. */
   readonly clientNumber: number
   readonly random: Random
+  readonly headers: RequestHeaders
 }
 
 /** A server or a proxy answers so if it has given up on a request that may still run. */
@@ -19,10 +20,19 @@ const MAX_QUOTE = 200
 
 const isSafe = (method: string): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method)
 
+/** A string, or a number with at least 16 digits before any fraction. */
+const STRING_OR_LONG_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.])-?\d{16,}(?![\d.eE])/g
+
+/** `JSON.parse` would round 64-bit IDs, so that different ones look the same. They become text. */
+const quoteUnsafeIntegers = (json: string): string =>
+  json.replaceAll(STRING_OR_LONG_NUMBER, (found) =>
+    found.startsWith('"') || Number.isSafeInteger(Number(found)) ? found : `"${found}"`,
+  )
+
 const parseBody = (text: string, type: string | null): unknown => {
   if (text === '') return null
   try {
-    return JSON.parse(text)
+    return JSON.parse(quoteUnsafeIntegers(text))
   } catch (error) {
     if (type?.includes('json')) throw error
     return text
@@ -34,6 +44,8 @@ export class AppCall {
   readonly app: App
   /** The steps so far that may have changed something. A refusal is certain only if there was no other. */
   private writes = 0
+  /** The requests that have not ended. */
+  pending = 0
   private readonly methods = new WeakMap<Response, string>()
 
   constructor(private readonly context: CallContext) {
@@ -41,7 +53,7 @@ export class AppCall {
     const send =
       (method: string) =>
       <T>(url: string, body?: unknown, headers?: RequestHeaders) =>
-        this.request(method, url, body, headers) as Promise<T>
+        this.track(this.request(method, url, body, headers)) as Promise<T>
     const useClient = (): unknown => {
       this.writes++
       return client
@@ -52,7 +64,7 @@ export class AppCall {
       put: send('PUT'),
       patch: send('PATCH'),
       delete: send('DELETE'),
-      fetch: (url, init) => this.fetch(String(url), init),
+      fetch: (url, init) => this.track(this.fetch(String(url), init)),
       address: (service, port) => {
         // A driver may change anything.
         this.writes++
@@ -85,6 +97,14 @@ export class AppCall {
     throw new Error(answer)
   }
 
+  /** Also handles the request's error, which would end the process if the action forgot to wait for it. */
+  private track<T>(request: Promise<T>): Promise<T> {
+    const end = (): void => void this.pending--
+    this.pending++
+    request.then(end, end)
+    return request
+  }
+
   /** @param method undefined for a response of the global `fetch`, whose URL has come from `address` */
   private isOnlyWrite(method: string | undefined): boolean {
     return this.writes <= (method === undefined || !isSafe(method) ? 1 : 0)
@@ -112,7 +132,10 @@ export class AppCall {
     const resolved = this.resolve(url)
     if (!isSafe(method)) this.writes++
     const signal = AbortSignal.any([this.context.signal, ...(init.signal ? [init.signal] : [])])
-    const response = await fetch(resolved, { ...init, signal })
+    const headers = new Headers(init.headers)
+    for (const [name, value] of Object.entries(this.context.headers))
+      if (!headers.has(name)) headers.set(name, String(value))
+    const response = await fetch(resolved, { ...init, headers, signal })
     this.methods.set(response, method)
     return response
   }

@@ -1,10 +1,10 @@
 /** Which outcome a call of an action gets, against a real HTTP server. */
 import assert from 'node:assert'
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, test, vi } from 'vitest'
 import { BrokenClient } from '../../base/errors.ts'
 import type { Target } from '../../plugin/protocol.ts'
 import { outcomeOfError } from '../../run/outcomes.ts'
@@ -13,6 +13,10 @@ import { type App, defineTest, type TestDefinition } from './index.ts'
 /** Answers `/STATUS` with that status, and with what it has received. */
 const server = createServer(async (request, response) => {
   if (request.url === '/reset') return void request.socket.destroy()
+  if (request.url === '/id')
+    return void response.end(
+      '[1234567890123456789, "1234567890123456789", 0.12345678901234567, 12]',
+    )
   const { method, headers } = request
   response.writeHead(Number(request.url!.slice(1)), { location: '/404' })
   response.end(JSON.stringify({ method, body: await text(request), key: headers.key }))
@@ -94,6 +98,7 @@ test.each<[string, (app: App) => unknown]>([
   ['unknown service "localhost"', (app) => app.get('http://localhost:3000/')],
   ['expected /PATH or http://SERVICE/PATH', (app) => app.get('orders')],
   ['the service worker declares no port', (app) => app.address('worker')],
+  ['expected an await for each', (app) => void app.post('/409')],
   ['expected a result that is JSON', () => globalThis],
 ])('a mistake in the test ends the run: %s', async (message, act) => {
   await expect(call(act)).rejects.toThrow(message)
@@ -101,7 +106,7 @@ test.each<[string, (app: App) => unknown]>([
 })
 
 test('a failed assertion becomes the result, and values that JSON lacks stay visible', async () => {
-  expect(await call(() => assert.equal(1, 2))).toEqual({ $assertion: '1 == 2' })
+  expect(await call(() => assert.equal(1, 2))).toEqual({ $assertion: 'expected 2, found 1' })
   expect(await call(() => expect(1).toBe(2))).toHaveProperty('$assertion')
   expect(await call(() => [Number.NaN, 2n, new Set([1]), new Map([['a', 1]])])).toEqual([
     'NaN',
@@ -111,12 +116,32 @@ test('a failed assertion becomes the result, and values that JSON lacks stay vis
   ])
 })
 
-test('a client has its own connection, which is closed with it', async () => {
-  const connection = { isOpen: true, end: () => Object.assign(connection, { isOpen: false }) }
-  const client = await open((app) => app.client === connection, { connect: () => connection })
+test('a client has its own connections, which may emit errors, and are closed with it', async () => {
+  const end = vi.fn()
+  const db = Object.assign(new EventEmitter(), { end })
+  const client = await open((app) => Object(app.client).db === db, { connect: () => ({ db }) })
   expect(await client.invoke({ f: 'act', value: 1 }, new AbortController().signal)).toBe(true)
+  db.emit('error', new Error('the server has gone'))
   await client.close()
-  expect(connection.isOpen).toBe(false)
+  expect(end).toHaveBeenCalledOnce()
+})
+
+test('the headers of the test go with every request, unless it has its own', async () => {
+  const act = async (app: App) => [await app.get('/200'), await app.get('/200', { key: 'own' })]
+  const client = await open(act, { headers: (setup) => ({ key: Object(setup).token }) })
+  expect(await client.invoke({ f: 'act', value: 1 }, new AbortController().signal)).toMatchObject([
+    { key: 'abc' },
+    { key: 'own' },
+  ])
+})
+
+test('a 64-bit ID keeps its digits', async () => {
+  expect(await call((app) => app.get('/id'))).toEqual([
+    '1234567890123456789',
+    '1234567890123456789',
+    Number('0.12345678901234567'),
+    12,
+  ])
 })
 
 test('the random values of an action depend only on the seed', async () => {

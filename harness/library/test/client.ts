@@ -1,5 +1,6 @@
 /** Runs a test's actions and queries as the clients of a run. On virtual time, this code runs under the supervisor. */
-import { FAILED_ASSERTION } from '../../../checkers/data-types/invariants/calls.ts'
+import { isPlainObject } from '../../../checkers/core/js-values.ts'
+import { FAILED_ASSERTION, quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { BrokenClient, DefiniteError, messageOf } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
@@ -36,6 +37,10 @@ const perform = async <T>(place: string, context: CallContext, work: (app: App) 
   const call = new AppCall(context)
   try {
     const result = await work(call.app)
+    if (call.pending > 0)
+      throw new BrokenClient(
+        'it returned while a request was under way; expected an await for each',
+      )
     return result instanceof Response ? await call.readResponse(result) : result
   } catch (error) {
     if (error instanceof ReferenceError || error instanceof BrokenClient)
@@ -54,12 +59,27 @@ const requireJson = (place: string, result: unknown): Json => {
   }
 }
 
-const disconnect = async (client: unknown): Promise<void> => {
-  const methods = Object(client)
-  const name = ['close', 'end', 'disconnect', 'destroy'].find(
-    (one) => typeof methods[one] === 'function',
-  )
-  if (name !== undefined) await methods[name]()
+/** `connect` may return one connection, or several in a plain object or a list. */
+const listConnections = (client: unknown): readonly Record<string, unknown>[] => {
+  const isGroup = Array.isArray(client) || isPlainObject(Object(client))
+  return [client, ...(isGroup ? Object.values(Object(client)) : [])].map(Object)
+}
+
+const disconnect = async (connection: Record<string, unknown>): Promise<void> => {
+  const close = ['close', 'end', 'disconnect', 'destroy']
+    .map((name) => connection[name])
+    .find((one) => typeof one === 'function')
+  await close?.call(connection)
+}
+
+/** Node's own message for a comparison, such as "2002 == 2000", does not say which side was expected. */
+export const describeAssertion = (error: unknown): string => {
+  const { generatedMessage, operator, actual, expected } = Object(error)
+  const isEquality =
+    generatedMessage && /^(==|(deep|strict|deepStrict)Equal)$/.test(operator) && expected !== true
+  return isEquality
+    ? `expected ${quoteValue(expected)}, found ${quoteValue(actual)}`
+    : messageOf(error) || 'an assertion failed'
 }
 
 /** What all clients of a run share. */
@@ -97,13 +117,24 @@ class TestClients {
     const clientNumber = this.opened++
     const stream = random(seed).fork(`client ${clientNumber}`)
     const signal = AbortSignal.timeout(target.timeoutMs ?? READY_MS)
-    const shared = { target, clientNumber, random: stream, setup, signal, client: undefined }
+    const { headers: given = {} } = this.test
+    const headers = typeof given === 'function' ? given(setup) : given
+    const shared = {
+      headers,
+      target,
+      clientNumber,
+      random: stream,
+      setup,
+      signal,
+      client: undefined,
+    }
     const client = await perform('connect', shared, (app) => this.test.connect?.(app))
     // Drivers emit an error when a fault cuts an idle connection. Without a listener, that would end the process.
-    Object(client).on?.('error', () => {})
+    for (const connection of listConnections(client))
+      if (typeof connection.on === 'function') connection.on('error', () => {})
     return {
       invoke: (call, signal) => this.invoke(call.f, call.value, { ...shared, client, signal }),
-      close: () => disconnect(client),
+      close: async () => void (await Promise.allSettled(listConnections(client).map(disconnect))),
     }
   }
 
@@ -117,12 +148,21 @@ class TestClients {
       return requireJson(`"${name}"`, await perform(`"${name}"`, context, work))
     } catch (error) {
       if (!isAssertionError(error)) throw error
-      return { [FAILED_ASSERTION]: messageOf(error) || 'an assertion failed' }
+      return { [FAILED_ASSERTION]: describeAssertion(error) }
     }
   }
 
   private describeHook(target: Target, signal: AbortSignal, seed: number): CallContext {
-    return { target, signal, clientNumber: 0, random: random(seed), setup: null, client: undefined }
+    const headers = typeof this.test.headers === 'object' ? this.test.headers : {}
+    return {
+      headers,
+      target,
+      signal,
+      clientNumber: 0,
+      random: random(seed),
+      setup: null,
+      client: undefined,
+    }
   }
 }
 

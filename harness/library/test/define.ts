@@ -8,7 +8,7 @@ import { suggestion } from '../../base/suggestion.ts'
 import type { Test } from '../../plugin/test.ts'
 import { ACTIONS, createTestProtocol } from './client.ts'
 import type { TestDefinition } from './types.ts'
-import { describeAction, planTest } from './workload.ts'
+import { listWriters, planTest } from './workload.ts'
 
 const LISTS = [
   'services',
@@ -26,7 +26,7 @@ const PARAMETERS = {
   operationTimeout: 'operationTimeoutMs',
 } as const
 const FIELDS = [
-  ...['compose', 'name', 'actions', 'invariants', 'settle'],
+  ...['compose', 'name', 'actions', 'invariants', 'headers', 'settle'],
   ...LISTS,
   ...HOOKS,
   ...Object.keys(PARAMETERS),
@@ -147,12 +147,12 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
   for (const check of [checkFields, checkActions, checkInvariants]) check(test)
   const { compose, name, actions, invariants = {}, settle } = test
   const settleMs = settle && requireValue('settle', parseOption(settleOption, String(settle)))
-  const readOnly = Object.keys(actions).filter((f) => 'readOnly' in describeAction(actions[f]!))
+  const writers = listWriters(test)
   const lists = Object.fromEntries(LISTS.map((field) => [field, test[field]]))
   return asDefinition<Test>('test', {
     summary: 'the actions of a test file',
     client: ACTIONS,
-    safe: [...readOnly.filter((f) => Object(actions[f]).readOnly), ...Object.keys(invariants)],
+    safe: [...Object.keys(actions).filter((f) => !writers.includes(f)), ...Object.keys(invariants)],
     promises: { invariants: ['invariants'] },
     options: { settle: { ...settleOption, default: settleMs || settleOption.default } },
     plan: ({ random, options }) => planTest(test, random, Number(options.settle)),

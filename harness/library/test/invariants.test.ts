@@ -16,6 +16,7 @@ import {
   defineTest,
   eventually,
   exactlyOnce,
+  type InputContext,
   type Invariant,
   idempotent,
   linearizable,
@@ -77,7 +78,7 @@ const createQueue =
         if (kind !== 2 && !(id === 15 && mistake === 'loses')) apply(id)
         if ((id === 15 && mistake === 'repeats') || (id === 13 && mistake === 'repeats unknown'))
           apply(id)
-        if (id === 15 && mistake === 'repeats late') apply(id, 5200)
+        if (id === 15 && mistake === 'repeats late') apply(id, 8000)
         if (kind <= 3 && kind >= 2) await sleep(600)
       },
       query: () => [...effects],
@@ -139,7 +140,12 @@ describe('exactlyOnce', () => {
   const call = fc.record({ key: fc.nat(3), type: fc.constantFrom('ok', 'fail', 'info' as const) })
 
   test('agrees with counting the effects of each key', () => {
-    const check = once.createChecker({ name: NAME, actions: ['put'], settleMs: 0 })
+    const check = once.createChecker({
+      name: NAME,
+      actions: ['put'],
+      writers: ['put'],
+      settleMs: 0,
+    })
     const property = fc.property(
       fc.array(call),
       fc.array(fc.nat(3), { maxLength: 5 }),
@@ -189,6 +195,16 @@ describe('conserved', () => {
 
   test('catches a total that was wrong from the start', async () => {
     expect(await judge(conserved(unused, 21), createBank(true))).toBe('violation: wrong-total')
+  })
+
+  test('proves a wrong total by the writes since the last right answer', async () => {
+    let total = 20
+    const act = (id: number): void => {
+      if (id >= 50) total = 21
+    }
+    const { anomalies } = await run(conserved(unused, 20), () => ({ act, query: () => total }))
+    expect(anomalies[0]!.summary).toContain('the total was 21 instead of 20')
+    expect(anomalies[0]!.ops.length).toBeGreaterThanOrEqual(3)
   })
 
   test('is unknown for an answer without amounts', async () => {
@@ -282,6 +298,7 @@ describe('always', () => {
   test.each([
     ['returns a number', () => 1, /returned 1, expected true or false/],
     ['is async', async () => false, /returned a promise/],
+    ['lacks a return', () => {}, /returned nothing, expected true or false/],
     ['throws', (value: unknown) => Object(value).a.b, /its check threw for 1/],
   ])('is unknown if the check %s', async (_, check, reason) => {
     const result = await judge(always(unused, check), () => ({ act: () => {}, query: () => 1 }))
@@ -303,6 +320,24 @@ describe('eventually and agree', () => {
     })
     expect(await judge(eventually(unused), rightFrom(8000))).toBe('valid')
     expect(await judge(eventually(unused), rightFrom(10_000))).toBe('violation: invariant')
+  })
+
+  test('are unknown for an answer that flaps, or that is null as for 404', async () => {
+    for (const first of [0, 1]) {
+      let asked = first
+      expect(
+        await judge(eventually(unused), () => ({ act: () => {}, query: () => asked++ % 2 === 0 })),
+      ).toMatch(/^unknown: .*had not settled/)
+    }
+    expect(await judge(eventually(unused), () => ({ act: () => {}, query: () => null }))).toMatch(
+      /^unknown: .*returned null/,
+    )
+  })
+
+  test('a query may return nothing if it makes assertions', async () => {
+    const app = undefined as never
+    expect(await eventually(() => assert.equal(1, 1)).query!(app)).toBe(true)
+    expect(await eventually(() => {}).query!(app)).toBe(undefined)
   })
 
   test('agree names the first difference, and is not tested by two empty sources', async () => {
@@ -372,6 +407,37 @@ describe('the actions', () => {
     expect(await judge(echoes, () => ({ act }), ['put', 'get'])).toMatch(
       /^unknown: the action get never succeeded.*oders: 404/,
     )
+  })
+
+  test('of a plan are left out if the call that their input came from is missing', async () => {
+    const play = async (...planned: readonly string[]) => {
+      const seen: string[] = []
+      const actions = {
+        create: unused,
+        read: { input: ({ calls }: InputContext) => calls[0]?.result, run: unused },
+      }
+      const calls = planned.map((f, at) => ({
+        at: at / 10,
+        thread: 0,
+        f,
+        value: f === 'read' ? 'item-7' : 1,
+      }))
+      await runStore({
+        catalog,
+        workload: defineTest({ compose: 'c.yaml', actions }),
+        promise: 'invariants' as never,
+        time: 'virtual',
+        request: { timeLimitS: 1, schedule: { episodes: [], calls } },
+        onQuiet: () => seen.push('end'),
+        open:
+          () =>
+          ({ f }: Call) =>
+            seen.push(f) && 'item-7',
+      })
+      return seen.slice(0, seen.indexOf('end'))
+    }
+    expect(await play('create', 'read')).toEqual(['create', 'read'])
+    expect(await play('read', 'create')).toEqual(['create'])
   })
 
   test('fail the test by their own assertions', async () => {

@@ -15,12 +15,13 @@ import { createConservedChecker } from '../../../checkers/data-types/invariants/
 import {
   createExactlyOnceChecker,
   createIdempotenceChecker,
+  hasRepeatedEffect,
   type KeyedAction,
   listMissingEffects,
 } from '../../../checkers/data-types/invariants/effects.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
 import { adaptModel, type Model, type ModelCall } from '../../judge/own-model.ts'
-import { isAssertionError } from './client.ts'
+import { describeAssertion, isAssertionError } from './client.ts'
 import type { Invariant, Query } from './types.ts'
 
 /**
@@ -32,8 +33,20 @@ export type Check<Value = unknown> = (value: Value, context: CheckContext) => un
 /** Picks the key from the input of an action, such as `({ key }) => key`. */
 export type KeyOf<Input = never> = (input: Input) => unknown
 
-/** Without a check, the query itself returns true or false, or uses assertions. */
-const checkAnswer: Check = (value) => value ?? undefined
+/** Without a check, the query itself returns true or false. */
+const checkAnswer: Check = (value) => value
+
+/** A function that returns nothing has passed only if it asserts something. Otherwise it lacks a `return`, or has read a missing field. */
+const hasAssertions = (code: unknown): boolean =>
+  /assert|expect|should|throw|[eE]qual/.test(String(code))
+
+const withVerdict = <S, C>(query: Query<unknown, S, C>): Query<unknown, S, C> =>
+  hasAssertions(query)
+    ? async (app) => {
+        const answer = await query(app)
+        return answer === undefined || answer
+      }
+    : query
 
 const toCondition =
   (check: Check<never>): Condition =>
@@ -43,11 +56,11 @@ const toCondition =
       // The check gets a copy, because it may sort the answer in place.
       result = check(copyValue(value) as never, context)
     } catch (error) {
-      if (isAssertionError(error)) return messageOf(error)
+      if (isAssertionError(error)) return describeAssertion(error)
       throw new NotInModel(`its check threw for ${quoteValue(value)}: ${messageOf(error)}`)
     }
     if (result === false) return 'the invariant is false'
-    if (result === true || result === undefined) return undefined
+    if (result === true || (result === undefined && hasAssertions(check))) return undefined
     if (result instanceof Promise) result.catch(() => {})
     const found = result instanceof Promise ? 'a promise' : quoteValue(result)
     throw new NotInModel(`it returned ${found}, expected true or false`)
@@ -107,7 +120,10 @@ export const always = <Value, Setup, Client>(
   check: Check<Value> = checkAnswer,
 ): Invariant<Setup, Client> => {
   requireType('always: check', check, 'function')
-  const { nameOf, ...rest } = describeSource('always', source)
+  const { nameOf, ...rest } = describeSource(
+    'always',
+    check === checkAnswer && typeof source === 'function' ? withVerdict(source) : source,
+  )
   return {
     ...rest,
     createChecker: (context) =>
@@ -134,7 +150,7 @@ export const eventually = <Value, Setup, Client>(
 ): Invariant<Setup, Client> => {
   requireType('eventually', query, 'function')
   requireType('eventually: check', check, 'function')
-  return settleOn(query, toCondition(check))
+  return settleOn(check === checkAnswer ? withVerdict(query) : query, toCondition(check))
 }
 
 /**
@@ -161,7 +177,8 @@ export const conserved = <Setup, Client>(
 
 /**
  * In the end, each acknowledged call of an action has taken effect exactly once, and no refused call has. A call with an
- * unknown outcome may have taken effect once, or not at all. Calls with the same key count as one.
+ * unknown outcome may have taken effect once, or not at all. Calls with the same key count as one. A late retry could
+ * still repeat an effect, so each run watches for the test's whole `settle` time.
  * @param effects returns a list with the key of each effect. Numbers equal their text, and keys that no call had are ignored
  * @param keyOf default: the whole input
  * @example
@@ -184,6 +201,7 @@ export const exactlyOnce = <Setup, Client, Input = never>(
     settling: {
       holds: ({ completion }, calls) =>
         listMissingEffects(completion!.value, calls, keyed).length === 0,
+      isDecided: ({ completion }, calls) => hasRepeatedEffect(completion!.value, calls, keyed),
       progress: (value, calls) => listMissingEffects(value, calls, keyed),
     },
     createChecker: (context) => createExactlyOnceChecker(context, keyed),
@@ -276,8 +294,13 @@ export const linearizable = <State, Call extends ModelCall>(
   const adapted = adaptModel({ ...model, step }, { place: 'linearizable', isForFiles: true })
   const isCompared = ({ invoke: { f, value }, completion }: Operation): boolean => {
     const call = { f, value, result: completion!.value, hasResult: true } as Call
-    const next = model.step(copyValue(model.init), call)
-    return next === false || 'result' in next
+    try {
+      const next = model.step(copyValue(model.init), call)
+      return next === false || 'result' in next
+    } catch {
+      // The call may never meet the initial state, and it does depend on the state.
+      return true
+    }
   }
   return {
     actions,

@@ -35,7 +35,7 @@ test.each(SHOP_MISTAKES)(
 
 test('the correct shop passes the same faults, replays byte for byte, and can be checked again', async () => {
   const faults = SHOP_MISTAKES.map(({ fault }) => fault).join()
-  const { stdout, all } = await schism('none', `test ${SHORT} --faults ${faults}`)
+  const { stdout, all } = await schism('none', `test ${SHORT} --faults ${faults} -o settle=3s`)
   expect(stdout, all).toMatch(/^VALID .* kept 5 invariants/)
   const history = readLatestHistory()
   expect(await schism('none', 'check latest --plug-in shop.schism.js')).toMatchObject({

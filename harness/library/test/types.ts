@@ -88,6 +88,8 @@ export interface Invariant<Setup = unknown, Client = unknown> {
   /** Present if the query runs only at the end of a run, until the system has settled. */
   readonly settling?: {
     holds(answer: Operation, calls: readonly Operation[]): boolean
+    /** Present if the query must go on for the whole settling time, even if it holds. Returns true once it need not. */
+    isDecided?(answer: Operation, calls: readonly Operation[]): boolean
     /** Picks the part of an answer that shows progress. Default: all of it. */
     progress?(value: unknown, calls: readonly Operation[]): unknown
   }
@@ -121,6 +123,8 @@ export interface TestDefinition<
   ready?(app: App): unknown
   /** Runs once, before all actions and faults. It may return JSON, such as a token. */
   setup?(app: App): Setup | Promise<Setup>
+  /** Headers for every request through `app`. A function gets the result of `setup`, and does not apply to `setup` itself. */
+  readonly headers?: RequestHeaders | ((setup: Setup) => RequestHeaders)
   /**
    * Opens a driver's connection or a session for one client. After an error, schism calls the result's `close`, `end`,
    * `disconnect` or `destroy`, and connects again.

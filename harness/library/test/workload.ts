@@ -3,11 +3,15 @@ import type { Call, HistoryEvent, Operation } from '../../../checkers/core/histo
 import { NotInModel } from '../../../checkers/core/model.ts'
 import { createActionsChecker } from '../../../checkers/data-types/invariants/actions.ts'
 import { type ActionCall, toActionCall } from '../../../checkers/data-types/invariants/calls.ts'
-import { measureUnchangedMs } from '../../../checkers/data-types/invariants/settling.ts'
+import {
+  measureHeldMs,
+  measureUnchangedMs,
+  STABLE_MS,
+} from '../../../checkers/data-types/invariants/settling.ts'
 import { createStatsChecker } from '../../../checkers/run/stats.ts'
 import { INVARIANT_PREFIX } from '../../../results/rules.ts'
 import { milliseconds } from '../../base/clock.ts'
-import { messageOf, UsageError } from '../../base/errors.ts'
+import { catchMessages, DefiniteError, messageOf, UsageError } from '../../base/errors.ts'
 import type { Generator } from '../../plugin/generator.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Plan } from '../../plugin/workload.ts'
@@ -18,10 +22,9 @@ import type { Action, InputContext, Invariant, TestDefinition } from './types.ts
 /** The share of calls that repeat a recent one, for an action whose retries an invariant judges. */
 const RETRY_SHARE = 0.25
 const RECENT_CALLS = 4
-/** An invariant must hold this long at the end of a run, because a late retry can still break it. */
-const STABLE_MS = 2000
 /** A system that still makes progress gets this many settling times. */
 const MAX_SETTLING_TIMES = 10
+const TRIAL_DRAWS = 20
 const POLL_MS = 500
 
 /** The operations that have ended so far. */
@@ -30,6 +33,8 @@ class Journal {
   readonly calls: ActionCall[] = []
   /** The answers to queries since the final phase began. */
   answers: Operation[] = []
+  /** False in a run whose calls come from a plan. */
+  hasDrawn = false
   private readonly open = new Map<HistoryEvent['process'], HistoryEvent>()
 
   constructor(private readonly test: TestDefinition) {}
@@ -56,8 +61,10 @@ interface Source {
   input(context: InputContext): unknown
 }
 
-export const describeAction = (action: Action) =>
-  typeof action === 'function' ? { run: action } : action
+const describeAction = (action: Action) => (typeof action === 'function' ? { run: action } : action)
+
+export const listWriters = ({ actions }: TestDefinition): readonly string[] =>
+  Object.keys(actions).filter((name) => Object(actions[name]).readOnly !== true)
 
 const listSources = ({ actions, invariants = {} }: TestDefinition): readonly Source[] => {
   const retried = Object.values(invariants).flatMap((one) => (one.needsRetries ? one.actions : []))
@@ -97,6 +104,7 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
     sources.slice(0, at + 1).reduce((sum, { weight }) => sum + weight, 0),
   )
   const draw = ({ id, recent, unanswered }: DrawState): readonly [Call, DrawState] => {
+    journal.hasDrawn = true
     const random = seed.fork(String(id))
     const point = random.float() * ends.at(-1)!
     const source = sources[ends.findIndex((end) => point < end)]!
@@ -137,9 +145,14 @@ const needsAnswer = (
   if (last === undefined) return waitedMs < settleMs
   if (settling === undefined || waitedMs >= MAX_SETTLING_TIMES * settleMs) return false
   try {
-    const first = answers[answers.findLastIndex((one) => !settling.holds(one, actions)) + 1]
-    if (first !== undefined)
-      return last.invoke.time - first.invoke.time < milliseconds(Math.min(STABLE_MS, settleMs))
+    if (settling.isDecided?.(last, actions)) return false
+    const heldMs = measureHeldMs(answers, (one) => settling.holds(one, actions))
+    const watchedMs = (last.invoke.time - answers[0]!.invoke.time) / 1e6
+    if (heldMs !== undefined)
+      return (
+        heldMs < Math.min(STABLE_MS, settleMs) ||
+        (settling.isDecided !== undefined && watchedMs < settleMs)
+      )
     const { progress = (value) => value } = settling
     return measureUnchangedMs(answers, (value) => progress(value, actions)) < settleMs
   } catch (error) {
@@ -172,20 +185,71 @@ const generateFinalQueries = (test: TestDefinition, journal: Journal, settleMs: 
   return round()
 }
 
+/** Whether an action draws its input from earlier calls. */
+const readsCalls = ({ input }: Source, random: Random): boolean => {
+  let hasRead = false
+  for (let id = 1; id <= TRIAL_DRAWS; id++) {
+    const context = { id, random: random.fork(String(id)) }
+    const get = (): readonly ActionCall[] => {
+      hasRead = true
+      return []
+    }
+    catchMessages(() => input(Object.defineProperty(context, 'calls', { get }) as InputContext))
+  }
+  return hasRead
+}
+
+const listLeaves = (value: unknown): readonly unknown[] =>
+  typeof value === 'object' && value !== null ? Object.values(value).flatMap(listLeaves) : [value]
+
+/** Whether an input refers to something that an acknowledged call of another action has sent or returned. */
+const hasOrigin = ({ f, value }: Call, calls: readonly ActionCall[]): boolean => {
+  const leaves = listLeaves(value)
+  // Numbers are equal by chance more often than names.
+  const names = leaves.filter((leaf) => typeof leaf === 'string')
+  const wanted = new Set((names.length > 0 ? names : leaves).map(String))
+  return calls.some(
+    ({ action, outcome, input, result }) =>
+      action !== f &&
+      outcome === 'ok' &&
+      listLeaves([input, result]).some((leaf) => wanted.has(String(leaf))),
+  )
+}
+
+/** A minimized plan may keep a call, and drop the one that its input came from. Even a correct application would fail then. */
+const guardOrigins = (
+  test: TestDefinition,
+  random: Random,
+  journal: Journal,
+): NonNullable<Plan['guard']> => {
+  const dependent = listSources(test).flatMap((source) =>
+    readsCalls(source, random) ? [source.f] : [],
+  )
+  return (client) => ({
+    ...client,
+    invoke: async (call, signal) => {
+      if (journal.hasDrawn || !dependent.includes(call.f) || hasOrigin(call, journal.calls))
+        return client.invoke(call, signal)
+      throw new DefiniteError('the plan lacks the call that this input came from')
+    },
+  })
+}
+
 export const planTest = (test: TestDefinition, random: Random, settleMs: number): Plan => {
   const journal = new Journal(test)
-  const actions = Object.keys(test.actions)
+  const names = { actions: Object.keys(test.actions), writers: listWriters(test) }
   const invariants = Object.entries(test.invariants ?? {}).map(([name, invariant]) => [
     INVARIANT_PREFIX + name,
-    invariant.createChecker({ name, actions, settleMs }),
+    invariant.createChecker({ ...names, name, settleMs }),
   ])
   return {
     generator: generateCalls(listSources(test), random, journal),
     observe: (event) => journal.observe(event),
+    guard: guardOrigins(test, random, journal),
     final: () => generateFinalQueries(test, journal, settleMs),
     checkers: {
       ...Object.fromEntries(invariants),
-      actions: createActionsChecker(actions),
+      actions: createActionsChecker(names),
       stats: createStatsChecker({ needs: [] }),
     },
   }

@@ -67,7 +67,7 @@ const tryInRealTime = async (
   const { isShown, runs } = result
   const message = isShown
     ? `confirmed ${place}: run ${runs} showed it too`
-    : `not confirmed ${place}: 0 of ${runs} runs showed it, so it may need this exact timing`
+    : `not confirmed ${place}: 0 of ${runs} runs of this minimized schedule showed it, so the schedule may need this exact timing`
   return { isShown, message }
 }
 

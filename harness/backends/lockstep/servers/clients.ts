@@ -22,6 +22,9 @@ const NODE_FLAGS = [
   '--no-wasm-tier-up',
 ]
 
+/** For an uncaught error, Node prints the line of the bundle that threw it, and that line is most of the bundle. */
+const isReadable = (line: string): boolean => line.length < 500 && !/^[\s^]*$/.test(line)
+
 /** Where `installNpmPackages` looks when the clients call it. */
 const DRIVERS = `${FIXED_VARIABLES.HOME}/.cache/schism/npm`
 
@@ -68,7 +71,7 @@ export class GuestClients {
         onOutput: (fd, bytes) => this.receive(fd, bytes),
         onStuck: (reason) => giveUp(`a client ${reason}`),
         onExit: (code, signal) => {
-          const output = this.log.readLast(QUOTED_LINES).join('; ')
+          const output = this.log.readLast(QUOTED_LINES).filter(isReadable).join('; ')
           this.rpc.fail(new BrokenClient(`the clients ended with ${signal ?? code}: ${output}`))
         },
       },
