@@ -203,15 +203,19 @@ const checkOverlaps = (source: string, episodes: readonly PlannedEpisode[]): voi
     }
 }
 
-/** Formats the first issue as "path: message". For a union, picks the branch that was probably meant. */
-export const formatFirstIssue = (error: z.ZodError, before: readonly string[] = []): string => {
-  const { path, message } = findBestIssue(error.issues)
-  const place = [...before, ...path].join('.')
-  const told = message
+/** Puts a message of zod into schism's words: "expected …, found …". */
+export const rewordIssue = (message: string): string =>
+  message
     .replace(/^Invalid input: /, '')
     .replace(/, received (.*)$/, (_, found: string) =>
       found === 'undefined' ? ', found nothing' : `, found ${found}`,
     )
+
+/** Formats the first issue as "path: message". For a union, picks the branch that was probably meant. */
+export const formatFirstIssue = (error: z.ZodError, before: readonly string[] = []): string => {
+  const { path, message } = findBestIssue(error.issues)
+  const place = [...before, ...path].join('.')
+  const told = rewordIssue(message)
   return place === '' ? told : `${place}: ${told}`
 }
 

@@ -400,7 +400,7 @@ describe('refusals', () => {
     const line = text.split('\n').findIndex((one) => one.includes('containerPort')) + 1
     expect(findRefusal(text)).toBe(
       `0.yaml:${line}:15: Deployment/web: spec.template.spec.containers.0.ports.0.containerPort: ` +
-        'Invalid input: expected number, received string',
+        'expected number, found string (read as a Kubernetes manifest)',
     )
   })
 

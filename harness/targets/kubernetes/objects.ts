@@ -2,7 +2,7 @@
 import { type Document, isMap, isNode, isScalar, LineCounter, parseAllDocuments } from 'yaml'
 import type { z } from 'zod'
 import { messageOf, UsageError } from '../../base/errors.ts'
-import { findBestIssue } from '../../run/schedule/check.ts'
+import { findBestIssue, rewordIssue } from '../../run/schedule/check.ts'
 import { integerTag, type YamlPath } from '../compose/document.ts'
 import { readProjectFile } from '../compose/environment.ts'
 import { isRecord } from '../compose/merge.ts'
@@ -46,7 +46,7 @@ export class Place {
     const result = type.safeParse(value)
     if (result.success) return result.data
     const { path, message } = findBestIssue(result.error.issues)
-    throw this.at(...path).error(message)
+    throw this.at(...path).error(`${rewordIssue(message)} (read as a Kubernetes manifest)`)
   }
 }
 
