@@ -106,6 +106,27 @@ const renderChart = async (shop: string, bug: string): Promise<void> => {
   if (failed) throw new Error(all.split('\n').at(-1))
 }
 
+/** A hunt with default faults must find the mistake, and `ci` must then fail on the finding that it has kept. */
+const huntAndKeep = async (shop: string, bug: string): Promise<Outcome> => {
+  const schism = (words: string) => runInShop(shop, bug, `${SCHISM} ${words}`.split(' '))
+  const hunt = await schism(
+    'hunt --backend lockstep --seed 1 --runs 5 --shrink 90s --keep findings',
+  )
+  const entry = { system: './shop.schism.js', backend: 'lockstep', timeLimit: 2, faults: [[]] }
+  writeFileSync(
+    join(shop, 'schism.config.json'),
+    JSON.stringify({ findings: 'findings', runs: [entry] }),
+  )
+  const { stdout, stderr } = await schism('ci --json')
+  const cases: readonly { name: string; outcome: string }[] = JSON.parse(stdout || '{}').cases ?? []
+  const finding = cases.find(({ name }) => name.startsWith('finding'))
+  const passed = hunt.exitCode === 1 && finding?.outcome === 'violation'
+  return {
+    passed,
+    note: passed ? 'found, minimized and replayed' : `${hunt.exitCode}: ${stderr.slice(-200)}`,
+  }
+}
+
 const [NO_LOCK] = SHOP_MISTAKES
 
 export const shop: Part = {
@@ -135,6 +156,7 @@ export const shop: Part = {
         ),
       ]
     }),
+    defineCheck('hunt and ci', (shop) => huntAndKeep(shop, NO_LOCK.bug)),
     defineCheck('python: pytest', (shop) =>
       runOtherTest(shop, 'no-payment-key', ['pytest', '-q', 'python']),
     ),
