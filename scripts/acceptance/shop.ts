@@ -112,7 +112,7 @@ const huntAndKeep = async (shop: string, bug: string): Promise<Outcome> => {
   const hunt = await schism(
     'hunt --backend lockstep --seed 1 --runs 5 --shrink 90s --keep findings',
   )
-  const entry = { system: './shop.schism.js', backend: 'lockstep', timeLimit: 2, faults: [[]] }
+  const entry = { system: './shop.schism.js', backend: 'lockstep', timeLimit: 2, faults: 'none' }
   writeFileSync(
     join(shop, 'schism.config.json'),
     JSON.stringify({ findings: 'findings', runs: [entry] }),
