@@ -9,7 +9,12 @@ import { simulate } from './simulate-calls.ts'
 
 const catalog = await loadCatalog()
 
-test.each([...catalog.workloads].filter(([, { needsPlan }]) => !needsPlan))(
+// The calls of `antithesis` are the commands in a user's images. Its own test plays a plan of them.
+const generating = [...catalog.workloads].filter(
+  ([name, { needsPlan }]) => !needsPlan && name !== 'antithesis',
+)
+
+test.each(generating)(
   'a plan may list every call that the workload %s makes',
   async (name, workload) => {
     const [system] = [...catalog.systems].find(([, one]) =>
