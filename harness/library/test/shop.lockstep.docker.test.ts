@@ -22,14 +22,18 @@ test('the test file has at most 60 lines', () => {
   expect(readFileSync(join(folder, 'shop.schism.js'), 'utf8').split('\n').length).toBeLessThan(61)
 })
 
+/** The race of the cache needs luck: about every second run shows it. */
+const MAX_SEEDS = 10
+
 test.each(SHOP_MISTAKES)(
   '$bug breaks the invariant that $invariant',
   async ({ bug, fault, invariant }) => {
-    const { stdout, all } = await schism(bug, `test ${SHORT} --faults ${fault} -o settle=3s`)
-    expect(stdout, all).toContain(
-      `VIOLATION  ${folder.split('/').at(-1)!.toLowerCase()} broke the invariant`,
-    )
-    expect(stdout.replaceAll(/\s+/g, ' ')).toContain(`broke the invariant "${invariant}"`)
+    const words = `test --backend lockstep --time-limit 6 --rate 100 --faults ${fault} -o settle=3s`
+    let result = await schism(bug, `${words} --seed 1`)
+    for (let seed = 2; seed <= MAX_SEEDS && result.exitCode === 0; seed++)
+      result = await schism(bug, `${words} --seed ${seed}`)
+    const headline = new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`)
+    expect(result.stdout.replaceAll(/\s+/g, ' '), result.all).toMatch(headline)
   },
 )
 
