@@ -1,10 +1,13 @@
 /** The ways to look inside a run on virtual time. None of them changes the run before it triggers. */
+import type { RecordedEvent } from '../plugin/recording.ts'
 
 export interface RunControls {
   /** The file that gets one line for each system call that the supervisor schedules. */
   readonly traceFile?: string
   /** From this time on, the order of the threads and the fate of messages follow another seed. */
   readonly branch?: { readonly atNs: number; readonly seed: number }
+  /** Gets what the supervisor sees, with its time in ns. A recorded run takes the same steps as any other. */
+  readonly record?: (event: RecordedEvent, time: number) => void
   /** Stops all nodes at this time, and calls `visit`. The run cannot go on afterwards. */
   readonly stop?: { readonly atNs: number; visit(run: StoppedRun): Promise<void> }
 }

@@ -3,6 +3,7 @@
  * workers of a queue (`queue/coordinator.ts`). Tests, hunts, campaigns, CI, the minimizer and bisection differ only in which
  * specifications they send, and in what they conclude from the results.
  */
+
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { BackendName } from '../../results/backends.ts'
 import type { Reason } from '../../results/outcome.ts'
@@ -15,6 +16,7 @@ import { backends } from '../backends/index.ts'
 import type { Activity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
 import type { ReportText } from '../judge/report.ts'
+import type { Recording } from '../plugin/recording.ts'
 import type { RunProgress } from '../run/progress.ts'
 import type { ViolationPolicy } from '../run/run.ts'
 
@@ -64,6 +66,8 @@ export interface Job {
   readonly branch?: NonNullable<RunControls['branch']>
   /** Under the supervisor: lists the system calls in the run's folder. */
   readonly isTraced?: boolean
+  /** Under the supervisor: the result includes `recording`. */
+  readonly isRecorded?: boolean
   /** What to do when a violation is found during the run. Only the local executor supports this. */
   readonly onViolation?: ViolationPolicy
 }
@@ -77,6 +81,7 @@ export interface RunResult {
   /** The text report. Absent for a simulated run that stayed in memory. */
   readonly report?: ReportText
   readonly activity?: Activity
+  readonly recording?: Recording
   /** The schedule as it was executed. Present with `activity`, if there is a violation. */
   readonly executed?: ExecutedSchedule
   /** The nodes of a cluster that was left running. */

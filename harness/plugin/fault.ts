@@ -4,6 +4,7 @@ import type { Evidence, FaultHarm, Json } from '../../checkers/shared/fault-even
 import type { Ability, CapabilityFor } from './capabilities/abilities.ts'
 import type { Cluster, ClusterWith } from './cluster.ts'
 import type { Random } from './random.ts'
+import type { FaultPoint, RecordedRun } from './recording.ts'
 import type { Topology } from './topology.ts'
 
 /** The actual effect of an injection. */
@@ -69,6 +70,8 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
   plan(topology: Topology, random: Random, nth: number): P
   /** The fields of a plan for the place in a short form, such as `slow:api-db`. Default: `{ targets }`, and links are refused. */
   planAt?(place: FaultPlace, topology: Topology): Readonly<Record<string, Json>>
+  /** Lists each distinct point of a recorded run at which this fault can act. A hunt on virtual time then tries them all. */
+  listPoints?(run: RecordedRun): readonly FaultPoint<P>[]
   /** The maximum number of injections per run. Default: no limit. */
   maxEpisodes?(topology: Topology): number
   /** The timeout for injecting and for healing, ms. Default: one or two minutes. */

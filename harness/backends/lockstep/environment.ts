@@ -38,6 +38,8 @@ export interface Lockstep {
   readonly diskRules: DiskRules
   /** Its `lost` aborts after `giveUp`. */
   readonly contact: ContactMonitor
+  /** Undefined unless the run is recorded. */
+  readonly record: RunControls['record']
   /** Ends the run without a verdict. @param reason a sentence about what the supervisor cannot run */
   giveUp(reason: string): void
   /** The listener gets a new seed when the run branches. The cluster should draw its delays from that seed from then on. */
@@ -73,7 +75,7 @@ export const lockstepEnvironment = async (
         throw loss.signal.reason ?? error
       }),
     up: async (request) => {
-      const { traceFile, branch, stop } = controls
+      const { traceFile, branch, stop, record } = controls
       const differences = new Differences(hasRights, advise)
       const options = {
         executable,
@@ -88,7 +90,7 @@ export const lockstepEnvironment = async (
       const onBranch = (listener: (seed: number) => void): void =>
         void (branch && clock.at(branch.atNs, () => listener(branch.seed)))
       onBranch((other) => supervisor.reseed(other))
-      const lockstep = { clock, supervisor, diskRules, contact, giveUp, onBranch }
+      const lockstep = { clock, supervisor, diskRules, contact, record, giveUp, onBranch }
       const cluster = differences.attach(createCluster(lockstep, request))
       const visit = async (): Promise<void> => {
         const nodes = await supervisor.release()
