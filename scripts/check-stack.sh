@@ -26,7 +26,7 @@ for host in 1 2; do ln -s $host.sock /run/schism-hosts/host$host.sock; done
 DOCKER_SOCKET='/run/schism-hosts/{{.Node.Hostname}}.sock' IMAGE=schism-worker MANAGER=198.19.255.1 PASSWORD=secret \
   docker stack deploy --resolve-image never -c node_modules/schism/examples/campaigns/stack.yml schism
 until docker service logs schism_queue 2>/dev/null | grep -q 'Ready to accept'; do sleep 1; done
-nsenter --net=/run/netns/schism-host1 node $schism hunt etcd --nodes 3 -w register -f partition,kill --time-limit 5 --seeds 1..4 \
+nsenter --net=/run/netns/schism-host1 node $schism hunt etcd --backend docker --nodes 3 -w register -f partition,kill --time-limit 5 --seeds 1..4 \
   --queue redis://:secret@198.19.255.1:6379
 unset DOCKER_HOST
 for host in 1 2; do

@@ -14,6 +14,8 @@ export interface Preferences {
   readonly asked?: BackendName | undefined
   /** Whether the simulation should come before containers. Called only if the system can be simulated. */
   readonly prefersSimulation?: () => boolean | Promise<boolean>
+  /** Whether virtual time should come before containers, if this host has it. */
+  readonly prefersVirtualTime?: boolean
   /** Receives the reason if the usual backend is passed over. */
   readonly remark?: (line: string) => void
 }
@@ -40,13 +42,26 @@ export const requireAccepted = (demand: Demand, backend: BackendName): void => {
     throw new UsageError(`--backend ${backend}: ${refusal}${advise(demand, backend)}`)
 }
 
+const canRunServersOnVirtualTime = async (
+  target: Target,
+  remark: Preferences['remark'],
+): Promise<boolean> => {
+  if (target.source === undefined) return false
+  const refusal = backends.lockstep.refuse({ target })
+  const obstacle = refusal
+    ? `virtual time ${refusal}`
+    : await findObstacle(backends.lockstep, { hasServers: true })
+  if (obstacle !== undefined) remark?.(`running in containers: ${obstacle}`)
+  return obstacle === undefined
+}
+
 /**
  * Returns the backend that the user has asked for, or else the first one that accepts.
  * @throws UsageError if that backend refuses, or if all do
  */
 export const chooseBackend = async (
   demand: Demand,
-  { asked, prefersSimulation, remark }: Preferences = {},
+  { asked, prefersSimulation, prefersVirtualTime, remark }: Preferences = {},
 ): Promise<BackendName> => {
   if (asked !== undefined) {
     requireAccepted(demand, asked)
@@ -54,7 +69,13 @@ export const chooseBackend = async (
   }
   const { target } = demand
   const isSimulated = backends.sim.refuse({ target }) === undefined && (await prefersSimulation?.())
-  const order = new Set([...(isSimulated ? [backends.sim] : []), ...Object.values(backends)])
+  const isVirtual =
+    prefersVirtualTime && !isSimulated && (await canRunServersOnVirtualTime(target, remark))
+  const preferred = [
+    ...(isSimulated ? [backends.sim] : []),
+    ...(isVirtual ? [backends.lockstep] : []),
+  ]
+  const order = new Set([...preferred, ...Object.values(backends)])
   const findFirst = (wanted: Demand) => [...order].find((one) => one.refuse(wanted) === undefined)
   const usual = findFirst({ target })!
   const first = findFirst(demand)

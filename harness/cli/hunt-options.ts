@@ -25,7 +25,7 @@ export const huntParameters = {
   concurrency: DRAWN,
   placement: DRAWN,
   faultIntervalS: DRAWN,
-  backend: 'sim for reference systems, otherwise docker',
+  backend: 'sim for reference systems, otherwise lockstep, or docker where that does not work',
   timeLimitS: '10s; in containers and for programs 20s, or more if failovers are slow',
   quietTimeS: 'a few seconds, which are added to the time limit',
   operationTimeoutMs: '2s',
@@ -41,7 +41,7 @@ export const huntOptions = {
   budget: {
     ...budgetOption,
     usually:
-      '60s; on virtual time 2m, for programs in real time 5m, in containers 10m; none if the number of runs is given',
+      '60s; on virtual time and for programs 5m, in containers 10m; none if the number of runs is given',
   },
   ...executionOptions,
   ...storeOption,

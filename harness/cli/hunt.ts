@@ -1,6 +1,6 @@
 /**
  * `schism hunt`: executes many seeded runs until one breaks the promise, and minimizes that run. Reference systems are
- * simulated, all others run in containers.
+ * simulated, and all others run on virtual time, or in containers where that does not work.
  */
 
 import type { CaseRecord } from '../../results/ci/record.ts'
@@ -36,7 +36,7 @@ export const huntCommand = defineCommand({
     ['hunt raft --bug RA3 --budget 60s', 'a stale read, minimized to a few operations and faults'],
     ['hunt raft --seeds 1..1000', 'a thousand runs of the correct build'],
     ['hunt raft --bug RA3 --keep findings', 'save it as a finding, as a regression test'],
-    ['hunt etcd --faults partition,kill', 'ten minutes of runs in containers'],
+    ['hunt dbos', 'a fault at each distinct request, then random runs, all on virtual time'],
   ],
   async run(args, signal) {
     let junit: JUnitFile | undefined

@@ -1,9 +1,11 @@
 /** Shared by `hunt` and `campaign`: plans the search, opens its executor and sets up the chooser and the minimizer. */
 
+import { isLimitOfBackend } from '../../results/outcome.ts'
+import { withLocalExecutor } from '../executor/local.ts'
 import { resolve } from 'node:path'
 import type { BackendName } from '../../results/backends.ts'
 import { defined } from '../../results/defined.ts'
-import { chooseBackend, planOnBackend } from '../backends/choose.ts'
+import { chooseBackend, findAlternative, planOnBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
@@ -14,7 +16,7 @@ import { findScheduleSource, listDemands } from '../run/request.ts'
 import { toFaultName } from '../run/schedule/short-form.ts'
 import { hideOptions } from '../run/secret-options.ts'
 import { findAbilities } from '../search/hunt/abilities.ts'
-import { type ChooserState, createGuidedChooser } from '../search/hunt/choosers.ts'
+import { type ChooserState, createGuidedChooser, withSweep } from '../search/hunt/choosers.ts'
 import { drawRun, generateSmallerRuns, type Hunt } from '../search/hunt/draw.ts'
 import type { RunChooser, SearchOptions } from '../search/hunt/search.ts'
 import type { SearchEffort } from '../search/minimize/finding.ts'
@@ -23,6 +25,10 @@ import type { Violation } from '../search/minimize/violation.ts'
 import type { ResolvedSystem } from '../targets/resolve.ts'
 import { type CommandContext, type Executors, withExecutors } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
+
+/** The length of the run that tries a system on virtual time, s, and its calls per second. */
+const TRIAL_S = 1
+const TRIAL_RATE = 20
 
 export interface OpenedHunt extends SearchOptions, Executors {
   readonly executor: Executors['executor']
@@ -56,7 +62,7 @@ export const withHunt = async <T>(
   const { store, printLine, signal } = context
   const found = await loadGivenSystem(request)
   const { catalog } = found
-  const open = await specifyHunt(request, found, printLine)
+  const open = await specifyWorkingHunt(request, found, context)
   const backend = backends[open.backend]
   const allMs = request.budgetMs ?? (maxRuns === undefined ? backend.hunt.budgetMs : Infinity)
   const session = { title: `schism ${command} ${open.system}`, runs: [open] }
@@ -79,8 +85,12 @@ export const withHunt = async <T>(
       maxRuns: maxRuns ?? Infinity,
       budgetMs: allMs - (monotonicMs() - begun),
       shrinkMs: request.shrinkMs ?? backend.hunt.shrinkMs,
-      createChooser: (state) =>
-        createGuidedChooser(hunt, state, catalog, request.parameters.timeLimitS === undefined),
+      createChooser: (state) => {
+        const isOpen = request.parameters.timeLimitS === undefined
+        const chooser = createGuidedChooser(hunt, state, catalog, isOpen)
+        // A number of runs means runs of the full length.
+        return maxRuns ? chooser : withSweep(chooser, { hunt, catalog, budgetMs: allMs }, state)
+      },
       minimize: (violation, effort, limitMs) =>
         minimize(violation, {
           executor: backend.isInMemory ? execution.local : execution.executor,
@@ -94,6 +104,34 @@ export const withHunt = async <T>(
         }),
     })
   })
+}
+
+/**
+ * Real systems are hunted on virtual time by default. Only a run shows whether the user's own system works there, so it gets a
+ * trial, and moves to containers if it fails.
+ */
+const specifyWorkingHunt = async (
+  request: HuntRequest,
+  found: ResolvedSystem,
+  { store, limits, queueAddress, printLine, signal }: CommandContext,
+): Promise<Hunt> => {
+  const hunt = await specifyHunt(request, found, printLine)
+  const { runsImages, isDeterministic } = backends[hunt.backend]
+  const isUntried = hunt.userSystem !== undefined && found.source !== undefined
+  if (!isUntried || !runsImages || !isDeterministic) return hunt
+  // With the workers of a queue, this machine need not be able to run anything.
+  if (request.parameters.backend !== undefined || queueAddress) return hunt
+  printLine('trying the system on virtual time')
+  const { template: _, quietTimeS: __, ...drawn } = drawRun(hunt, 1, found.catalog)
+  const spec = { ...drawn, timeLimitS: TRIAL_S, rate: Math.min(drawn.rate, TRIAL_RATE), schedule: { episodes: [] } }
+  const { verdict } = await withLocalExecutor({ store, limits, printLine }, (local) =>
+    local.run({ spec, keep: 'never' }, signal),
+  )
+  const obstacle = verdict.reasons.find(isLimitOfBackend)
+  if (obstacle === undefined) return hunt
+  printLine(`running in containers: ${obstacle.message.split('\n')[0]}`)
+  const backend = findAlternative(listDemands(found, request.parameters), hunt.backend)
+  return specifyHunt({ ...request, parameters: { ...request.parameters, ...defined({ backend }) } }, found, printLine)
 }
 
 const specifyHunt = async (
@@ -120,7 +158,7 @@ const specifyHunt = async (
     options: hideOptions({ ...found.spec, workload: name, options }, found.catalog).options,
   })
   const demand = listDemands(found, parameters)
-  const preferences = { asked, prefersSimulation: () => true, remark }
+  const preferences = { asked, prefersSimulation: () => true, prefersVirtualTime: true, remark }
   // A hunt that draws its own schedules keeps to the abilities of its backend.
   if ((planFile ?? parameters.template) === undefined)
     return specify(await chooseBackend(demand, preferences))

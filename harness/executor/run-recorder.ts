@@ -1,12 +1,21 @@
 /** Collects the recording of one run (`plugin/recording.ts`). */
-import type { Observation } from '../../checkers/shared/fault-events.ts'
-import type { RecordedEvent, Recording } from '../plugin/recording.ts'
+import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import type { Json, Observation } from '../../checkers/shared/fault-events.ts'
+import { defined } from '../../results/defined.ts'
+import type { RecordedEvent, RecordedOperation, Recording } from '../plugin/recording.ts'
 import type { RunProgress } from '../run/progress.ts'
 
 export class RunRecorder {
   private readonly events: { readonly event: RecordedEvent; readonly time: number }[] = []
+  private readonly calls: RecordedOperation[] = []
+  /** The invocation that each process waits for. */
+  private readonly open = new Map<number, HistoryEvent>()
+  private isInMainPhase = false
   /** When the main phase began, ns. */
   private start = 0
+
+  /** @param threads the number of client threads */
+  constructor(private readonly threads: number) {}
 
   readonly record = (event: RecordedEvent, time: number): void => {
     this.events.push({ event, time })
@@ -19,18 +28,42 @@ export class RunRecorder {
       stop: () => progress.stop(),
       printLine: (line) => progress.printLine(line),
       handleEvent: (event) => {
-        const seen = event.process === 'nemesis' ? (event.value as Observation) : undefined
-        if (seen?.kind === 'phase' && seen.phase === 'main') this.start = event.time
+        if (event.process === 'nemesis') this.notePhase(event)
+        else if (this.isInMainPhase) this.noteCall(event.process, event)
         progress.handleEvent(event)
       },
     }
   }
 
   finish(): Recording {
-    const events = this.events.map(({ event, time }) => ({
-      ...event,
-      at: (time - this.start) / 1e9,
-    }))
-    return { events: events.sort((a, b) => a.at - b.at) }
+    const events = this.events.map(({ event, time }) => ({ ...event, at: this.toSeconds(time) }))
+    const byTime = (a: { at: number }, b: { at: number }): number => a.at - b.at
+    return { events: events.sort(byTime), calls: this.calls.sort(byTime) }
+  }
+
+  private notePhase({ value, time }: HistoryEvent): void {
+    const seen = value as Observation | undefined
+    if (seen?.kind !== 'phase') return
+    this.isInMainPhase = seen.phase === 'main'
+    if (this.isInMainPhase) this.start = time
+  }
+
+  private noteCall(process: number, event: HistoryEvent): void {
+    if (event.type === 'invoke') return void this.open.set(process, event)
+    const { time, f, key, value } = this.open.get(process)!
+    this.calls.push({
+      at: this.toSeconds(time),
+      thread: process % this.threads,
+      f,
+      ...defined({ key: key as string | number | undefined }),
+      value: (value ?? null) as Json,
+      endS: this.toSeconds(event.time),
+      outcome: event.type,
+      result: (event.value ?? null) as Json,
+    })
+  }
+
+  private toSeconds(time: number): number {
+    return (time - this.start) / 1e9
   }
 }

@@ -89,14 +89,20 @@ export class OutcomeTally {
    * Some random runs prove nothing, for example because their faults leave no node up. So a search is valid if most of its
    * runs are, and none has a violation or an error, or was abandoned.
    * @param more further reasons why the search is not valid
+   * @param voters the runs of which most must have a verdict; default: all
    */
-  conclude(more: readonly Reason[], expect?: string): CombinedConclusion {
-    const { counts, examples, anomalies, abandonment } = this
+  conclude(
+    more: readonly Reason[],
+    expect?: string,
+    voters: OutcomeTally = this,
+  ): CombinedConclusion {
+    const { examples, anomalies, abandonment } = this
+    const { counts, runs } = anomalies.size > 0 ? this : voters
     const reasons = [...more, ...[examples.error, abandonment].filter((one) => one !== undefined)]
     if (counts.valid + counts.violation <= counts.unknown) {
       const why = examples.unknown ? `; ${examples.unknown.message}` : ''
       const judged = counts.valid + counts.violation
-      const message = `${judged} of ${this.runs} runs have a verdict, which is too few${why}`
+      const message = `${judged} of ${runs} runs have a verdict, which is too few${why}`
       reasons.push({ code: 'too-few-verdicts', message })
     }
     return applyExpectation(conclude(reasons, anomalies.size > 0), [...anomalies], expect)

@@ -9,6 +9,7 @@ import type { MessageEvents } from './capabilities/message-events.ts'
 import type { Messages } from './capabilities/messages.ts'
 import type { Network } from './capabilities/network.ts'
 import type { Processes } from './capabilities/processes.ts'
+import type { Requests } from './capabilities/requests.ts'
 import type { Resources } from './capabilities/resources.ts'
 import type { Traffic } from './capabilities/traffic.ts'
 import type { Versions } from './capabilities/versions.ts'
@@ -36,6 +37,7 @@ export interface Cluster {
   readonly helpers?: readonly ClusterNode[]
   readonly network?: Network
   readonly traffic?: Traffic
+  readonly requests?: Requests
   readonly processes?: Processes
   readonly clocks?: Clocks
   readonly disks?: Disks

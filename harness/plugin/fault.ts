@@ -57,6 +57,8 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * studies weigh more.
    */
   readonly weight?: number
+  /** Set if random runs use this fault only when the user names it. The systematic search still does (`listPoints`). */
+  readonly isOnlyIfNamed?: true
   /** Abilities that every plan needs. A machine that lacks one is reported before the cluster starts. */
   readonly needs: readonly Ability[]
   /** Further abilities that this plan needs. */

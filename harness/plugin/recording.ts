@@ -3,24 +3,38 @@
  * each fault where it could have acted, and repeats the run once for each of these points.
  */
 import type { Json } from '../../checkers/shared/fault-events.ts'
+import type { PlannedCall } from '../../results/schedule.ts'
+import type { SentRequest } from './capabilities/requests.ts'
 import type { Topology } from './topology.ts'
 
-/** Data that one node has sent over a TCP connection, and that is no answer to earlier data. */
-export interface RecordedRequest {
+export interface RecordedRequest extends SentRequest {
   readonly type: 'request'
-  /** The names of nodes or helpers, or `clients`. */
-  readonly from: string
-  readonly to: string
-  /** Its first words, without numbers and IDs. Requests with the same words are of one kind. */
+  readonly number: number
+}
+
+/** The first part of the answer to the request with this number. */
+export interface RecordedAnswer {
+  readonly type: 'answer'
+  readonly number: number
   readonly words: string
 }
 
-export type RecordedEvent = RecordedRequest
+export type RecordedEvent = RecordedRequest | RecordedAnswer
 
 /** `at` is the time of the event, in seconds from the start of the main phase. It is negative while the cluster starts. */
 export type Timed<E> = E & { readonly at: number }
 
+/** A client's call in the main phase. */
+export interface RecordedOperation extends PlannedCall {
+  /** When it ended, s. */
+  readonly endS: number
+  readonly outcome: 'ok' | 'fail' | 'info'
+  readonly result: Json
+}
+
 export interface Recording {
+  /** In the order of their starts. */
+  readonly calls: readonly RecordedOperation[]
   /** In the order of their times. */
   readonly events: readonly Timed<RecordedEvent>[]
 }
@@ -29,8 +43,8 @@ export interface Recording {
 export interface RecordedRun extends Recording {
   readonly topology: Topology
   /**
-   * The new fault must act after this time, s. It is 0 for a run without faults. Otherwise it is when the last fault began, so
-   * that the run still contains what that fault has caused, such as retries and a recovery.
+   * The new fault must act after this time, s. In a run without faults, the calls before it only prepare the state. Otherwise it
+   * is when the last fault acted, so that the run still contains what that fault has caused, such as retries and a recovery.
    */
   readonly fromS: number
   /** The end of the main phase, s. No fault can act after it. */
@@ -51,4 +65,8 @@ export interface FaultPoint<P extends Json = Json> {
   readonly at: number
   readonly for: number
   readonly plan: P
+  /** When the fault acts, if the episode first waits for that; s. */
+  readonly actsAt?: number
+  /** Set if the fault only holds something back until the episode ends. The search then also makes a second call meanwhile. */
+  readonly isHold?: true
 }

@@ -100,10 +100,12 @@ const runScript = async (context: ClientsContext, calls: readonly PlannedCall[])
   if (late?.aborted === false) await once(late, 'abort')
 }
 
-/** When the last timed fault ends, s. A script may have faults after its last call, such as a crash that loses that write. */
-const findEndOfPlannedFaults = ({ schedule: { episodes }, timeLimitS }: RunRecord): number => {
-  const ends = episodes.map(({ at, until, for: length }) =>
-    at === undefined || until ? 0 : at + length,
-  )
+/**
+ * When the last timed fault or quiet window ends, s. A script may have faults after its last call, such as a crash that loses that
+ * write.
+ */
+const findEndOfPlannedFaults = ({ schedule, timeLimitS }: RunRecord): number => {
+  const timed = schedule.episodes.filter(({ at, until }) => at !== undefined && !until)
+  const ends = [...timed, ...(schedule.quiet ?? [])].map(({ at = 0, for: length }) => at + length)
   return Math.min(timeLimitS, Math.max(0, ...ends))
 }

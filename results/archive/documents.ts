@@ -110,6 +110,17 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
       ),
       lastNew: count.describe('number of runs after which the last new situation occurred'),
       rules: z.array(judgedRule).describe('each rule, with its best result in any run'),
+      systematic: z
+        .array(
+          z.object({
+            unit: z.string().describe('what is counted, such as "kind of request"'),
+            places: count.describe('how many distinct ones the runs have shown'),
+            tried: z.record(z.string(), count).describe('way to fail → places at which it was tried'),
+            left: count.describe('runs that are still needed to try every way at every place'),
+          }),
+        )
+        .exactOptional()
+        .describe('what the systematic search on virtual time has covered'),
       assertions: z
         .record(z.string(), count)
         .describe('assertion inside the system → number of runs that reached it'),

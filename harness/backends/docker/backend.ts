@@ -7,7 +7,9 @@ import { realEnvironment } from '../cluster.ts'
 import { refuseFaults, refuseTarget } from '../needs.ts'
 
 /** Only a tracer can stop a node at a system call. */
-const ABILITIES = (Object.keys(abilities) as Ability[]).filter((one) => one !== 'breakpoint')
+const ABILITIES = (Object.keys(abilities) as Ability[]).filter(
+  (one) => one !== 'breakpoint' && one !== 'requests',
+)
 
 const load = async () => (await import('./docker.ts')).dockerCluster
 

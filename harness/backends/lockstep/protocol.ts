@@ -21,6 +21,7 @@ type Values<F extends Fields> = { readonly [Name in keyof F]: FieldTypes[F[Name]
 const NODE = { node: 'node' } as const
 const LINK = { from: 'node', to: 'node' } as const
 const TREE = { tree: 'tree' } as const
+const REQUEST = { from: 'integer', to: 'integer', words: 'text' } as const
 const DEAD_END = { step: 'integer', program: 'integer', address: 'integer' } as const
 
 export const COMMANDS = {
@@ -55,6 +56,17 @@ export const COMMANDS = {
   hold_link: { ...LINK, isOn: 'flag' },
   delay_link: { ...LINK, delay: 'integer', jitter: 'integer', distribution: 'integer' },
   disturb_link: { ...LINK, kind: 'integer', rate: 'integer', extent: 'integer' },
+  record_requests: {},
+  set_trap: {
+    id: 'integer',
+    from: 'bytes',
+    to: 'bytes',
+    prefix: 'text',
+    nth: 'integer',
+    isForAnswer: 'flag',
+    action: 'integer',
+  },
+  clear_trap: { id: 'integer' },
   add_disk: { ...NODE, folder: 'text', rules: 'integer' },
   stall_disk: { ...NODE, isOn: 'flag' },
   fail_disk: { ...NODE, isOn: 'flag' },
@@ -96,6 +108,9 @@ export const EVENTS = {
   stuck: { ...TREE, reason: 'text' },
   difference: { ...TREE, kind: 'text', cause: 'text', text: 'text' },
   dead_end: DEAD_END,
+  request: { number: 'integer', ...REQUEST },
+  answer: { number: 'integer', words: 'text' },
+  trapped: { id: 'integer', ...REQUEST },
   crash: TREE,
   exit: { ...TREE, code: 'integer' },
 } as const satisfies Record<string, Fields>

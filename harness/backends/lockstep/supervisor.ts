@@ -88,6 +88,8 @@ export interface ProcessTree {
   setPaused(isPaused: boolean): void
 }
 
+type Handlers = { [E in Event]?: (fields: EventFields<E>, time: number) => void }
+
 const SPIN_LIMIT_MS = 10_000
 /** The memory of the machine that a node sees. */
 const NODE_MEMORY = 8 * 2 ** 30
@@ -201,6 +203,11 @@ export class Supervisor implements Companion {
       signal: (name) => this.send('signal', { tree: id, signal: findSignalNumber(name) }),
       setPaused: (isPaused) => this.send('pause', { tree: id, isPaused }),
     }
+  }
+
+  /** Sets the handler of an event. It gets the event's time, which may lie ahead of the scheduler's. */
+  listen<E extends Event>(name: E, handler: Handlers[E]): void {
+    this.handlers[name] = handler
   }
 
   /** Sends a command that has an answer. No thread runs meanwhile. */
@@ -322,10 +329,10 @@ export class Supervisor implements Companion {
     } else if (isQuestion(name)) {
       const resolve = this.questions.shift()!
       this.at(time, () => resolve(values as never))
-    } else this.handlers[name](values as never, time)
+    } else this.handlers[name]?.(values as never, time)
   }
 
-  private readonly handlers: { [E in Event]: (fields: EventFields<E>, time: number) => void } = {
+  private readonly handlers: Handlers = {
     done: ({ nextWake, steps, digest }, time) => {
       this.time = time
       this.nextWake = nextWake

@@ -57,6 +57,7 @@ const serverAbilities: readonly Ability[] = [
   'duplicate',
   'reorder',
   'reset',
+  'requests',
   'processes',
   'signals',
   'freezer',

@@ -183,9 +183,8 @@ test('a worker on which every run fails is excluded, and its runs are retried el
 test('without a worker, the budget still ends a hunt', async () => {
   const { exitCode, stdout } = await schism(...HUNT, '--budget', '1s', '--queue', queue.address)
   expect([exitCode, JSON.parse(stdout).trials]).toEqual([2, []])
-  expect((await schism('hunt', 'etcd', '--budget', '1s', '--queue', queue.address)).exitCode).toBe(
-    253,
-  )
+  const inContainers = ['hunt', 'etcd', '--backend', 'docker', '--budget', '1s']
+  expect((await schism(...inContainers, '--queue', queue.address)).exitCode).toBe(253)
 })
 
 test('an address that is not Redis causes a one-line error that hides the password', async () => {

@@ -15,6 +15,7 @@ export const abilities = {
   corrupt: 'packets with a wrong byte',
   rate: 'a bandwidth limit on a link',
   reset: 'connections closed by a TCP reset',
+  requests: 'one chosen request between two nodes lost or held',
   processes: 'nodes killed and restarted',
   signals: 'signals sent to single processes of a node',
   freezer: 'nodes frozen by the cgroup freezer, or by SIGSTOP where containers have none',
@@ -36,6 +37,7 @@ export type Ability = keyof typeof abilities
 interface AbilitiesByCapability {
   network: 'partition'
   traffic: 'hold' | 'loss' | 'delay' | 'duplicate' | 'reorder' | 'corrupt' | 'rate' | 'reset'
+  requests: 'requests'
   processes: 'processes' | 'signals' | 'freezer'
   clocks: 'clock'
   disks: 'files' | 'volume' | 'disk-rate'

@@ -132,6 +132,7 @@ export class Campaign {
     const { record, createChooser } = this.options
     const chooser = createChooser(record)
     return {
+      ...chooser,
       next: () => {
         const run = chooser.next()
         this.trying.set(run, `seed ${run.seed}: ${describeRun(run)}`)

@@ -4,6 +4,8 @@ import type { CampaignRecord } from '../../../results/campaign.ts'
 import { MAX_SEED } from '../../../results/run-parameters.ts'
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
+import { monotonicMs } from '../../base/clock.ts'
+import { listSweptFaults, Sweep } from '../sweep/sweep.ts'
 import { drawRun, type Hunt, hasOwnSchedule } from './draw.ts'
 import { FocusChooser } from './focus.ts'
 import { CoverageGuide } from './guide.ts'
@@ -20,6 +22,56 @@ export const createSeedOrderChooser = (
   state: ChooserState,
   catalog: Catalog,
 ): RunChooser => ({ next: () => drawRun(hunt, takeSeed(state), catalog), learn: () => {} })
+
+/** The systematic search has this share of the budget to itself. Bugs of replicated systems more often need random runs. */
+const HEAD_START = { application: 0.5, replicated: 0.15 }
+/** From this rank on, its runs are no likelier to find a bug than random ones, and its head start ends. */
+const UNLIKELY_RANK = 2
+/** What a random run on virtual time usually takes, ms. */
+const RANDOM_RUN_MS = 20_000
+
+/**
+ * Adds the systematic search to a chooser of random runs, where the hunt allows it. It goes first, and then the two share the time.
+ * @param budgetMs the time limit of the hunt
+ */
+export const withSweep = (
+  chooser: RunChooser,
+  {
+    hunt,
+    catalog,
+    budgetMs,
+  }: { readonly hunt: Hunt; readonly catalog: Catalog; readonly budgetMs: number },
+  state: ChooserState,
+): RunChooser => {
+  if (listSweptFaults(hunt, catalog).size === 0) return chooser
+  const sweep = new Sweep(hunt, catalog, () => takeSeed(state))
+  const isReplicated = catalog.systems.get(hunt.system)!.primaries !== undefined
+  const aloneUntil =
+    monotonicMs() + budgetMs * HEAD_START[isReplicated ? 'replicated' : 'application']
+  /** How much more time the systematic runs have had than the random ones, since its head start. */
+  let leadMs = 0
+  let randomRuns = 0
+  const isAlone = (): boolean => monotonicMs() < aloneUntil && sweep.rank < UNLIKELY_RANK
+  return {
+    next: () => {
+      // A random run is long, so its time must count before it has ended.
+      const run = isAlone() || leadMs < randomRuns * RANDOM_RUN_MS ? sweep.next() : undefined
+      if (run === undefined) randomRuns++
+      return run ?? chooser.next()
+    },
+    isSystematic: (run) => sweep.owns(run),
+    learn: (run, result) => {
+      if (sweep.owns(run)) {
+        if (!isAlone()) leadMs += result.tookMs
+        return sweep.learn(run, result)
+      }
+      randomRuns--
+      leadMs -= result.tookMs
+      return chooser.learn(run, result)
+    },
+    measureSweep: () => sweep.measure(),
+  }
+}
 
 /**
  * Plans runs with feedback. If a run reaches new coverage in the simulation, later runs reuse that run's configuration.

@@ -8,6 +8,8 @@ import type { RunRecord } from '../../../results/run.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import type { Activity } from '../../judge/activity.ts'
 import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
+import type { UnitCoverage } from '../sweep/agenda.ts'
+import { describeSweep } from '../sweep/sweep.ts'
 import { describeOutcomes } from './search.ts'
 
 /** A summary of one run, small enough for a hunt to keep thousands. */
@@ -29,6 +31,8 @@ export class Coverage {
   readonly assertions = new Map<string, number>()
   /** The rules of all runs, merged. */
   rules: readonly JudgedRule[] = []
+  /** What the systematic search has covered. Empty if there was none. */
+  sweep: readonly UnitCoverage[] = []
   /** The number of the last run that reached a new situation. */
   lastNew = 0
   /** The time until the end of the last run, ms. */
@@ -100,6 +104,9 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
       : [`overlapping faults: ${formatCounts(pairs.slice(0, PAIRS))}${more}`]),
     `situations: ${situations.size} (combinations of ${pluralize(kinds.size, isSimulated ? 'message type' : 'outcome')} ` +
       `and the active faults); last new one in run ${lastNew} of ${runs.length}`,
+    ...(coverage.sweep.length === 0
+      ? []
+      : ['searched systematically:', ...describeSweep(coverage.sweep)]),
     ...describeRuleCoverage(coverage.rules),
     ...describeAssertions(coverage),
   ]
@@ -138,6 +145,7 @@ export const coverageToJson = ({
   situations,
   assertions,
   rules,
+  sweep,
   lastNew,
 }: Coverage): object => {
   const messages: Record<string, Set<string>> = {}
@@ -150,6 +158,7 @@ export const coverageToJson = ({
     situations: situations.size,
     lastNew,
     rules,
+    ...(sweep.length > 0 && { systematic: sweep }),
     assertions: Object.fromEntries(assertions),
     faults: Object.fromEntries(sumCounts(runs.map((run) => run.faults))),
     together: Object.fromEntries(sumCounts(runs.map((run) => run.together))),

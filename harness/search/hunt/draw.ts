@@ -83,9 +83,10 @@ export const possibleFaults = (
   abilities.delete('versions')
   if ((nodes ?? system.sizes.default) === 1 || system.spareDisks === 0) abilities.delete('files')
   const mayLoseData = userSystem === undefined || (system.spareDisks ?? 0) > 0
-  return [...catalog.faults].flatMap(([name, { needs, harm }]: [string, Fault]) => {
-    const isTolerated = harm !== 'deletes-data' || mayLoseData || named.includes(name)
-    return isTolerated && needs.every((need) => abilities.has(need)) && hasAll(system, needs)
+  return [...catalog.faults].flatMap(([name, { needs, harm, isOnlyIfNamed }]: [string, Fault]) => {
+    const isUsual = !isOnlyIfNamed && (harm !== 'deletes-data' || mayLoseData)
+    const isWanted = isUsual || named.includes(name)
+    return isWanted && needs.every((need) => abilities.has(need)) && hasAll(system, needs)
       ? [name]
       : []
   })

@@ -21,12 +21,11 @@ import type { Activity } from '../../judge/activity.ts'
 import type { OptionTexts } from '../../plugin/options.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'
-import { findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
 import { planRun } from '../../run/plan.ts'
 import { hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
-import { drawOptions, drawRun, type Hunt, possibleFaults } from './draw.ts'
+import { drawRun, type Hunt, possibleFaults } from './draw.ts'
 import { EventFaults } from './event-faults.ts'
 import { FailoverTime, stretchEpisodes } from './failover.ts'
 import { type ScenarioRequest, scenarios } from './scenarios.ts'
@@ -40,8 +39,6 @@ const TURNS = ['scenario', 'random', 'events', 'scenario', 'random', 'variant'] 
 /** Surveys and scenarios depend on the order of events and not on load, so they use a cheap rate; operations per second. */
 const PLANNED_RATE = 30
 const CLIENTS_PER_NODE = 3
-/** The options of a run are the most novel of this many draws. */
-const OPTION_DRAWS = 16
 
 export class CoverageGuide {
   /** The runs that reached new coverage. Later runs mutate their schedules. */
@@ -50,10 +47,8 @@ export class CoverageGuide {
   private readonly failover = new FailoverTime()
   private readonly survey = new FaultSurvey()
   private readonly events = new EventFaults()
-  private readonly variety = new Variety()
+  private readonly variety: Variety
   private readonly system: System
-  /** The default workload comes first. */
-  private readonly workloads: readonly string[]
   private readonly counts = { runs: 0, turns: 0, scenarios: 0 }
   private readonly plannedWorkloads: string[] = []
 
@@ -64,9 +59,7 @@ export class CoverageGuide {
     private readonly isTimeLimitOpen = false,
   ) {
     this.system = requirePlugIn('system', catalog.systems, hunt.system)
-    const first = hunt.workload ?? findDefaultWorkload(hunt.system, this.system, catalog, hunt)
-    const others = hunt.workload === undefined ? supportedWorkloads(this.system, catalog, hunt) : []
-    this.workloads = [...new Set([first, ...others])]
+    this.variety = new Variety(hunt, catalog)
   }
 
   /**
@@ -129,21 +122,10 @@ export class CoverageGuide {
     return turn === 'variant' ? this.planVariant(seed) : undefined
   }
 
-  private nextWorkload(): string {
-    return this.variety.chooseWorkload(this.workloads)
-  }
-
-  private chooseOptions(workload: string, seed: number): OptionTexts {
-    const candidates = Array.from({ length: OPTION_DRAWS }, (_, nth) =>
-      drawOptions(this.hunt, workload, random(seed).fork(`options ${nth}`), this.catalog),
-    )
-    return this.variety.chooseOptions(workload, candidates)
-  }
-
   private planRandom(seed: number): RunRecord {
     const nodes = this.chooseSize(random(seed).fork('size'))
-    const workload = this.nextWorkload()
-    const options = this.chooseOptions(workload, seed)
+    const workload = this.variety.chooseWorkload()
+    const options = this.variety.chooseOptions(workload, seed)
     return this.stretch(drawRun({ ...this.hunt, nodes, workload, options }, seed, this.catalog))
   }
 
@@ -151,7 +133,7 @@ export class CoverageGuide {
     const nodes = this.chooseSize(random(seed).fork('size'))
     const episodes = this.survey.planNext(this.describeRun(seed, nodes))
     if (episodes.length === 0) return undefined
-    return this.planWith(episodes, { workload: this.nextWorkload(), nodes, seed })
+    return this.planWith(episodes, { workload: this.variety.chooseWorkload(), nodes, seed })
   }
 
   private planScenario(seed: number): RunRecord | undefined {
@@ -161,10 +143,10 @@ export class CoverageGuide {
       const nodes = this.chooseSize(chance, scenario.suitsOneNode)
       const episodes = scenario.generate(this.describeRun(seed, nodes))
       if (episodes.length === 0) continue
-      const suited = this.workloads.filter((name) =>
+      const suited = this.variety.workloads.filter((name) =>
         scenario.dataTypes.includes(this.catalog.workloads.get(name)!.client),
       )
-      const workload = this.variety.chooseWorkload(suited.length > 0 ? suited : this.workloads)
+      const workload = this.variety.chooseWorkload(suited.length > 0 ? suited : undefined)
       return this.planWith(episodes, { workload, nodes, seed }, scenario.options)
     }
     return undefined
@@ -231,7 +213,7 @@ export class CoverageGuide {
     const known = requirePlugIn('workload', catalog.workloads, workload).options ?? {}
     const offered = Object.entries(preferred).filter(([name]) => name in known)
     const options = {
-      ...this.chooseOptions(workload, seed),
+      ...this.variety.chooseOptions(workload, seed),
       ...Object.fromEntries(offered),
       ...hunt.options,
     }

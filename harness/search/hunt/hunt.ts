@@ -28,7 +28,7 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
   const coverage = new Coverage()
   let violation: Violation | undefined
   await search.run({
-    next: () => chooser.next(),
+    ...chooser,
     learn: (run, result) => {
       coverage.add(run, result, search.tookMs)
       coverage.rules = search.tally.rules
@@ -39,6 +39,7 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
       return chooser.learn(run, result)
     },
   })
+  coverage.sweep = chooser.measureSweep?.() ?? []
   const { runs } = search.tally
   const message = `ran ${runs} of ${maxRuns} runs before the time limit (--budget)`
   const isCutShort = runs < maxRuns && Number.isFinite(maxRuns) && search.leftMs <= 0

@@ -14,16 +14,21 @@ import {
   describeResult,
   describeRun,
   type Executor,
+  type Job,
   makeSearchJob,
   type RunResult,
 } from '../../executor/executor.ts'
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
+import type { UnitCoverage } from '../sweep/agenda.ts'
 
 /** Plans the runs of a search: see `choosers.ts`. */
 export interface RunChooser {
   next(): RunRecord
   /** Called with the result of each run that `next` has planned. */
   learn(run: RunRecord, result: RunResult): void | Promise<void>
+  /** Whether a run that has not ended belongs to the systematic search (`../sweep/`). */
+  isSystematic?(run: RunRecord): boolean
+  measureSweep?(): readonly UnitCoverage[]
 }
 
 export interface SearchOptions {
@@ -56,6 +61,8 @@ const RUNS_FOR_ALL_FAULTS = 50
 export class Search {
   /** Counts the outcomes of all runs, including repetitions of findings. */
   readonly tally = new OutcomeTally()
+  /** Counts all but the systematic runs. Those are many and small, and must not outvote the others. */
+  private readonly fullRuns = new OutcomeTally()
   private readonly begunMs = monotonicMs()
   private readonly effectiveFaults = new Set<string>()
   private started = 0
@@ -91,15 +98,17 @@ export class Search {
   }
 
   /** Executes one run and counts its outcome. Undefined if it did not take place, or was interrupted without a violation. */
-  async execute(run: RunRecord): Promise<RunResult | undefined> {
+  async execute(run: RunRecord, isSystematic = false): Promise<RunResult | undefined> {
     const { executor, printLine, signal } = this.options
-    const isSlow = !backends[run.backend].isInMemory
+    const isSlow = !backends[run.backend].isInMemory && !isSystematic
     const name = `seed ${run.seed}`
     if (isSlow) printLine(`${name}: ${describeRun(run)}`)
-    const result = await executor.run({ ...makeSearchJob(run), isPlanned: true }, signal)
+    const job = { ...makeSearchJob(run), isPlanned: true }
+    const result = await (isSystematic ? this.executeBranch(job) : executor.run(job, signal))
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
     this.tally.add(verdict, name)
+    if (!isSystematic) this.fullRuns.add(verdict, name)
     for (const fault of Object.keys(result.activity?.faults ?? {})) this.effectiveFaults.add(fault)
     if (isSlow) printLine(`${name}: ${describeOutcome(result)}`)
     this.errors = verdict.outcome === 'error' ? this.errors + 1 : 0
@@ -113,7 +122,17 @@ export class Search {
   /** Computes the outcome of the search. @param more additional reasons that make the outcome not valid */
   conclude(more: readonly Reason[], expect: string | undefined): CombinedConclusion {
     const interruption = this.options.signal.aborted ? [INTERRUPTION] : []
-    return this.tally.conclude([...interruption, ...more, ...this.findIdleFaults()], expect)
+    const reasons = [...interruption, ...more, ...this.findIdleFaults()]
+    return this.tally.conclude(reasons, expect, this.fullRuns.runs > 0 ? this.fullRuns : undefined)
+  }
+
+  /** A branch continues from a snapshot, and keeps no files. Any other result than a valid one counts only if a run from the start has it too. */
+  private async executeBranch(job: Job): Promise<RunResult> {
+    const { executor, signal } = this.options
+    const result = await executor.run({ ...job, keep: 'never', isRecorded: true }, signal)
+    if (!['violation', 'error'].includes(result.verdict.outcome)) return result
+    const { recording } = result
+    return { ...(await executor.run(job, signal)), ...(recording && { recording }) }
   }
 
   private findIdleFaults(): readonly Reason[] {
@@ -128,7 +147,7 @@ export class Search {
   private async runNext(chooser: RunChooser): Promise<void> {
     this.started++
     const run = chooser.next()
-    const result = await this.execute(run)
+    const result = await this.execute(run, chooser.isSystematic?.(run))
     if (result !== undefined) await chooser.learn(run, result)
   }
 }

@@ -2,7 +2,14 @@
  * Spreads the few runs of a hunt of a real system over its workloads and options. Random draws would need many runs to try a given
  * workload with a given option, or two options together. This is greedy pairwise testing (Cohen et al., AETG, 1997).
  */
+import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
+import { random } from '../../base/random.ts'
 import type { OptionTexts } from '../../plugin/options.ts'
+import { findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
+import { drawOptions, type Hunt } from './draw.ts'
+
+/** The options of a run are the most novel of this many draws. */
+const OPTION_DRAWS = 16
 
 interface Choice {
   readonly workload: string
@@ -12,14 +19,29 @@ interface Choice {
 export class Variety {
   /** The number of runs with each workload, and with each pair of values. */
   private readonly runs = new Map<string, number>()
+  /** The default workload comes first. */
+  readonly workloads: readonly string[]
+
+  constructor(
+    private readonly hunt: Hunt,
+    private readonly catalog: Catalog,
+  ) {
+    const system = requirePlugIn('system', catalog.systems, hunt.system)
+    const first = hunt.workload ?? findDefaultWorkload(hunt.system, system, catalog, hunt)
+    const others = hunt.workload === undefined ? supportedWorkloads(system, catalog, hunt) : []
+    this.workloads = [...new Set([first, ...others])]
+  }
 
   /** Returns the workload with the fewest runs; of several, the first. */
-  chooseWorkload(workloads: readonly string[]): string {
+  chooseWorkload(workloads = this.workloads): string {
     return findLeast(workloads, (name) => this.countRuns(name))
   }
 
-  /** Returns the candidate whose pairs of values have been tried least. */
-  chooseOptions(workload: string, candidates: readonly OptionTexts[]): OptionTexts {
+  /** Draws the options whose pairs of values have been tried least. */
+  chooseOptions(workload: string, seed: number): OptionTexts {
+    const candidates = Array.from({ length: OPTION_DRAWS }, (_, nth) =>
+      drawOptions(this.hunt, workload, random(seed).fork(`options ${nth}`), this.catalog),
+    )
     const scoreNovelty = (options: OptionTexts): number =>
       listPairs({ workload, options }).reduce(
         (sum, pair) => sum + 1 / (1 + this.countRuns(pair)),

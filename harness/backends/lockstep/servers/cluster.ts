@@ -1,4 +1,5 @@
 /** Assembles a cluster of real servers under the supervisor, with its capabilities. */
+
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
@@ -21,6 +22,7 @@ import { createJail, type Jail, type JailPlan } from './jail.ts'
 import { Links } from './links.ts'
 import { START } from './log.ts'
 import { ServerNode } from './node.ts'
+import { SupervisedRequests } from './requests.ts'
 import { startInOrder } from './start-order.ts'
 
 export interface ClusterPlan {
@@ -106,7 +108,8 @@ class ServerCluster {
     const { all, nodes, helpers, clients, listeners } = this
     const { supervisor, clock, contact } = this.lockstep
     const { system } = this.request
-    const links = new Links(supervisor, clock, [...all.map(({ name }) => name), CLIENTS])
+    const jails = [...all.map(({ name }) => name), CLIENTS]
+    const links = new Links(supervisor, clock, jails)
     return {
       nodes: nodes.map(({ plan }) => toClusterNode(plan.peer)),
       helpers: helpers.map(({ plan }) => toClusterNode(plan.peer)),
@@ -120,6 +123,7 @@ class ServerCluster {
       setUp: (request, signal) => clients.setUp(request, signal),
       network: links,
       traffic: links.traffic,
+      requests: new SupervisedRequests(this.lockstep, jails),
       processes: this.processes,
       ...this.faults,
       logs: {

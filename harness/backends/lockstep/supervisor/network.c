@@ -28,6 +28,7 @@ typedef struct Packet {
   struct Packet *next;
   enum { DATA, CLOSE, RESET } kind;
   long due;
+  long holder; /* as in `Fate` */
   size_t size, sent;
   char data[];
 } Packet;
@@ -53,6 +54,7 @@ typedef struct {
 typedef struct Connection {
   struct Connection *next;
   Stream streams[2]; /* from the client, and from the server */
+  Dialogue dialogue;
   bool is_broken;
 } Connection;
 
@@ -102,12 +104,21 @@ static void remove_packet(Stream *stream) {
   free(packet);
 }
 
-static void collect_packets(Stream *stream) {
+static void add_data(Connection *connection, Stream *stream, const char *data, size_t size) {
+  bool is_from_opener = stream == connection->streams;
+  const Node *to = connection->streams[is_from_opener].from.node;
+  Fate fate = note_packet(&connection->dialogue, is_from_opener, stream->from.node, to, data, size);
+  stream->was_reset = fate.is_lost;
+  add_packet(stream, fate.is_lost ? RESET : DATA, data, size);
+  stream->last->holder = fate.holder;
+}
+
+static void collect_packets(Connection *connection, Stream *stream) {
   static char data[MAX_PACKET];
   while (stream->has_news && stream->size < WINDOW && !stream->was_reset) {
     ssize_t size = recv(stream->from.socket, data, sizeof data, 0);
     if (size > 0) {
-      add_packet(stream, DATA, data, size);
+      add_data(connection, stream, data, size);
       continue;
     }
     stream->has_news = false;
@@ -142,6 +153,7 @@ static void deliver_packet(Connection *connection, Stream *stream, Stream *rever
 /* Returns the time at which the next packet is due. */
 static long deliver_packets(Connection *connection, Stream *stream, Stream *reverse) {
   while (stream->first && !reverse->is_full && !stream->link->is_held) {
+    if (is_trap_set(stream->first->holder)) break;
     if (stream->first->due > now()) return stream->first->due;
     if (admit_packet(stream->link)) deliver_packet(connection, stream, reverse);
     else {
@@ -210,7 +222,7 @@ long move_packets(void) {
   for (Connection **link = &connections, *connection; (connection = *link);) {
     Stream *streams = connection->streams;
     for (int i = 0; i < 2; i++) {
-      collect_packets(&streams[i]);
+      collect_packets(connection, &streams[i]);
       next = earlier(next, deliver_packets(connection, &streams[i], &streams[1 - i]));
       next = earlier(next, watch_patience(&streams[i], &streams[1 - i]));
       /* The window has opened again, and no thread may be running to cause another visit. */

@@ -82,6 +82,30 @@ long move_packets(void);
 void release_link(Link *link);
 const char *list_connections(const Node *client, const Node *server, bool resets);
 
+/* words.c */
+typedef struct {
+  char text[112];
+  int count;
+} Words;
+Words find_words(const char *data, size_t size);
+
+/* traps.c */
+typedef enum { PASS_PACKET, LOSE_PACKET, HOLD_PACKET } TrapAction;
+/* What has been said on a connection. */
+typedef struct {
+  long number;
+  long open;       /* the request that has no answer yet, or 0 */
+  long last_reply; /* when the side that has accepted the connection last sent */
+  Words previous[2];
+} Dialogue;
+typedef struct {
+  bool is_lost;
+  long holder; /* the trap that keeps the packet back while it is set, or 0 */
+} Fate;
+Fate note_packet(Dialogue *dialogue, bool is_from_opener, const Node *from, const Node *to,
+                 const char *data, size_t size);
+bool is_trap_set(long id);
+
 /* timeouts.c */
 typedef struct {
   long data, silence; /* how long a socket bears unacknowledged data, and an idle peer */

@@ -1,0 +1,109 @@
+/** Requests between two jails: how the supervisor names them, and what a trap does to them, as Python programs see it. */
+import { expect, test } from 'vitest'
+import { seconds, sleep } from '../../../base/clock.ts'
+import type { RequestTrap } from '../../../plugin/capabilities/requests.ts'
+import type { RecordedEvent } from '../../../plugin/recording.ts'
+import { withTwoNodes } from '../testing/two-nodes.ts'
+import { SupervisedRequests } from './requests.ts'
+
+const CLIENT = `
+import socket, time
+time.sleep(0.5)
+def connect(): return socket.create_connection(("10.0.0.2", 80))
+def ask(s, data):
+    s.send(data)
+    try: return s.recv(999).decode("latin1"), round(time.time() % 1000, 1)
+    except OSError as error: return type(error).__name__
+`
+/** Echoes each request, and prints it with its time. */
+const SERVER = `
+import socket, select, time
+sockets = [socket.create_server(("0.0.0.0", 80))]
+while ready := select.select(sockets, [], [], 5)[0]:
+    for s in ready:
+        if s is sockets[0]: sockets.append(s.accept()[0]); continue
+        try: data = s.recv(9999)
+        except OSError: data = b""
+        if not data: sockets.remove(s); continue
+        print(data[:9], round(time.time() % 1000, 1)); s.send(data)
+        if data == b"watch": time.sleep(0.1); s.send(b"key changed")
+`
+
+const talk = (client: string, trap?: Partial<RequestTrap>, isRecorded = true) =>
+  withTwoNodes(async ({ supervisor, clock, names, run }) => {
+    for (const [index, name] of names.entries()) supervisor.createJail(index, name)
+    const events: RecordedEvent[] = []
+    const record = isRecorded ? (event: RecordedEvent) => events.push(event) : undefined
+    const requests = new SupervisedRequests({ supervisor, clock, record }, names)
+    const python = (code: string): string => `exec python3 -S -c '${code}'`
+    const outputs = Promise.all([run('a', python(CLIENT + client)), run('b', python(SERVER))])
+    const usual = { from: ['a'], to: ['b'], prefix: '', nth: 1, part: 'request', action: 'lose' } as const
+    const hit = trap && (await requests.trap('test', { ...usual, ...trap }, 1000))
+    await sleep(clock, seconds(2))
+    await requests.release('test')
+    const [sender, receiver] = await outputs
+    const sent = events.flatMap((one) => (one.type === 'request' ? `${one.from}: ${one.words}` : []))
+    return { sender, receiver, hit, sent, digest: supervisor.digest }
+  })
+
+test('requests that differ only in numbers, IDs and lengths have the same words', async () => {
+  const { sent } = await talk(`
+import os, struct
+s = connect()
+def query(text): ask(s, b"Q" + struct.pack(">I", len(text) + 5) + text + bytes(1))
+query(b"UPDATE orders SET paid WHERE id = 7")
+query(b"UPDATE orders SET paid WHERE id = order-91f3" + b"0" * 30)
+query(b"COMMIT")
+ask(s, b"EVALSHA " + b"ab12" * 10 + b" queue:42:wait")
+ask(s, bytes([23, 3, 3, 0, 100]) + os.urandom(100))
+ask(s, b" ".join(bytes([97 + n % 26, 97 + n // 26]) * 3 for n in range(50)))`)
+  expect(sent).toEqual([
+    'a: UPDATE orders SET paid WHERE',
+    'a: UPDATE orders SET paid WHERE',
+    'a: COMMIT after UPDATE orders SET paid WHERE',
+    'a: EVALSHA ab12ab queue wait',
+    'a: about 96 bytes after EVALSHA ab12ab queue wait',
+    expect.stringMatching(/^a: aaaaaa bababa .{70,90} #[\da-f]{4}$/),
+  ])
+})
+
+test('what a server sends by itself is a request too', async () => {
+  const { sent } = await talk('s = connect(); ask(s, b"watch"); s.recv(99)')
+  expect(sent).toEqual(['a: watch', 'b: key changed'])
+})
+
+const THREE_CALLS = 'for data in [b"put one", b"get one", b"put two"]: print(ask(connect(), data))'
+const SECOND_PUT = { prefix: 'put', nth: 2 }
+
+test('a lost request never arrives, and its sender gets a reset', async () => {
+  expect(await talk(THREE_CALLS, SECOND_PUT)).toMatchObject({
+    hit: { from: 'a', to: 'b', words: 'put two' },
+    sender: "('put one', 0.5)\n('get one', 0.5)\nConnectionResetError",
+    receiver: "b'put one' 0.5\nb'get one' 0.5",
+  })
+})
+
+test('a request whose answer is lost has arrived', async () => {
+  const { sender, receiver } = await talk(THREE_CALLS, { ...SECOND_PUT, part: 'answer' })
+  expect(sender).toMatch(/ConnectionResetError$/)
+  expect(receiver).toMatch(/b'put two' 0.5$/)
+})
+
+test('a held request arrives after its sender has gone, and other connections overtake it', async () => {
+  const client = 's = connect(); s.send(b"put one"); s.close(); ask(connect(), b"put two")'
+  const { receiver } = await talk(client, { action: 'hold' })
+  expect(receiver).toBe("b'put two' 0.5\nb'put one' 2.5")
+})
+
+test('a held answer arrives when it is released', async () => {
+  const trap = { ...SECOND_PUT, part: 'answer', action: 'hold' } as const
+  const { sender, receiver } = await talk(THREE_CALLS, trap)
+  expect(sender).toMatch(/\('put two', 2.5\)$/)
+  expect(receiver).toMatch(/b'put two' 0.5$/)
+})
+
+test('neither a recording nor a trap that waits in vain changes a run', async () => {
+  const plain = await talk(THREE_CALLS, undefined, false)
+  const { hit, digest } = await talk(THREE_CALLS, { from: ['b'], to: ['a'] })
+  expect({ hit, digest }).toEqual({ hit: undefined, digest: plain.digest })
+})

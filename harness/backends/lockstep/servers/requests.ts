@@ -1,0 +1,65 @@
+/** Records the requests between jails, and sets traps for them (`supervisor/traps.c`). */
+import { milliseconds } from '../../../base/clock.ts'
+import type { Requests, RequestTrap, SentRequest } from '../../../plugin/capabilities/requests.ts'
+import type { Lockstep } from '../environment.ts'
+
+/** In the order of `supervisor/network.h`. */
+const ACTIONS: readonly RequestTrap['action'][] = ['pass', 'lose', 'hold']
+
+export class SupervisedRequests implements Requests {
+  private lastId = 0
+  private readonly owned = new Map<string, number>()
+  private readonly waiting = new Map<number, (request: SentRequest) => void>()
+
+  /** @param names the jails in the order of their indexes, including `clients` */
+  constructor(
+    private readonly lockstep: Pick<Lockstep, 'supervisor' | 'clock' | 'record'>,
+    private readonly names: readonly string[],
+  ) {
+    const { supervisor, clock, record } = lockstep
+    const name = (from: number, to: number) => ({ from: names[from]!, to: names[to]! })
+    supervisor.listen('trapped', ({ id, from, to, words }, time) =>
+      clock.after(time - clock.now(), () => this.waiting.get(id)?.({ ...name(from, to), words })),
+    )
+    if (record === undefined) return
+    supervisor.send('record_requests', {})
+    supervisor.listen('request', ({ number, from, to, words }, time) =>
+      record({ type: 'request', number, ...name(from, to), words }, time),
+    )
+    supervisor.listen('answer', (answer, time) => record({ type: 'answer', ...answer }, time))
+  }
+
+  async trap(owner: string, trap: RequestTrap, waitMs: number): Promise<SentRequest | undefined> {
+    const { supervisor, clock } = this.lockstep
+    const list = (some: readonly string[]) =>
+      Buffer.from(some.map((one) => this.names.indexOf(one)))
+    void this.release(owner)
+    const id = ++this.lastId
+    this.owned.set(owner, id)
+    supervisor.send('set_trap', {
+      id,
+      from: list(trap.from),
+      to: list(trap.to),
+      prefix: trap.prefix,
+      nth: trap.nth,
+      isForAnswer: trap.part === 'answer',
+      action: ACTIONS.indexOf(trap.action),
+    })
+    const request = await new Promise<SentRequest | undefined>((resolve) => {
+      const cancel = clock.after(milliseconds(waitMs), () => resolve(undefined))
+      this.waiting.set(id, (sent) => {
+        cancel()
+        resolve(sent)
+      })
+    })
+    this.waiting.delete(id)
+    if (request === undefined) await this.release(owner)
+    return request
+  }
+
+  async release(owner: string): Promise<void> {
+    const id = this.owned.get(owner)
+    this.owned.delete(owner)
+    if (id !== undefined) this.lockstep.supervisor.send('clear_trap', { id })
+  }
+}

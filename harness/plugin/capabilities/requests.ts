@@ -1,0 +1,35 @@
+/** Faults at one chosen request between two nodes. Only `--backend lockstep` has them, because its supervisor carries every packet. */
+
+/** A request that has been sent over TCP. Its ends are names of nodes or helpers, or `clients`. */
+export type SentRequest = {
+  readonly from: string
+  readonly to: string
+  /**
+   * Its words without numbers and IDs, such as `UPDATE orders SET state paid WHERE`. A short request is joined with the one before
+   * it on its connection: `COMMIT after INSERT INTO orders`. An encrypted one is described by its size: `about 96 bytes`.
+   */
+  readonly words: string
+}
+
+export interface RequestTrap {
+  /** Only requests from one of the first nodes to one of the second count, and only if their words begin with `prefix`. */
+  readonly from: readonly string[]
+  readonly to: readonly string[]
+  readonly prefix: string
+  /** The next request that counts has number 1. */
+  readonly nth: number
+  readonly part: 'request' | 'answer'
+  /** `lose` also resets the connection. `hold` keeps that part back until `release`, and with it all that follows on its connection. */
+  readonly action: 'pass' | 'lose' | 'hold'
+}
+
+export interface Requests {
+  /**
+   * Waits for a request or its answer, and acts on it. No node runs between that moment and the end of this call.
+   * @param owner a name for `release`
+   * @returns undefined if nothing has come within `waitMs`
+   */
+  trap(owner: string, trap: RequestTrap, waitMs: number): Promise<SentRequest | undefined>
+  /** Delivers what this owner holds. Idempotent. */
+  release(owner: string): Promise<void>
+}

@@ -1,0 +1,210 @@
+/**
+ * Chooses the small sets of calls of a systematic search. They come from a sample: a short run of the workload without faults. Each
+ * set has one call under test, with the calls that prepare its state, those that may race with it, and those that look at the
+ * result. No call is invented, and each stays with its client.
+ */
+import type { RecordedOperation } from '../../plugin/recording.ts'
+import { findSetupCalls } from '../minimize/reductions.ts'
+import {
+  isRepeat,
+  listLeaves,
+  listOrigins,
+  listTraits,
+  RELATED,
+  replaceLeaves,
+  scoreRelation,
+} from './relations.ts'
+
+type Call = RecordedOperation
+
+export interface CallSet {
+  readonly before: readonly Call[]
+  readonly call: Call
+  /** For each `f`, the call of another client that is likeliest to touch the same thing. */
+  readonly rivals: readonly { readonly call: Call; readonly isRelated: boolean }[]
+  /** A retry, if the workload makes such, and reads. */
+  readonly after: readonly Call[]
+  /** 0 if the set is the first with its `f`, and more the less it adds to the sets before it. */
+  readonly rank: number
+}
+
+/** A call that needs more calls before it is no small test. */
+const MAX_BEFORE = 8
+const MAX_SETS = 40
+
+const findBest = <T>(items: readonly T[], score: (item: T) => number): T | undefined =>
+  items.reduce<T | undefined>(
+    (best, item) => (best === undefined || score(item) > score(best) ? item : best),
+    undefined,
+  )
+
+const groupByF = (calls: readonly Call[]): readonly (readonly Call[])[] =>
+  [...new Set(calls.map(({ f }) => f))].map((name) => calls.filter(({ f }) => f === name))
+
+export class Sample {
+  private readonly setUp: readonly Call[]
+  /** The `f` of each write that the workload repeats. */
+  private readonly retried: ReadonlySet<string>
+
+  /** @param safe the `f` of each call without side effects */
+  constructor(
+    readonly calls: readonly Call[],
+    private readonly safe: readonly string[],
+  ) {
+    this.setUp = calls.length === 0 ? [] : (findSetupCalls(calls) as readonly Call[])
+    // Equal small numbers are a coincidence, but an equal ID is not.
+    const repeats = calls.filter(
+      (call, at) =>
+        !this.isRead(call) &&
+        listLeaves(call.value).some(({ value }) => typeof value === 'string' && /\d/.test(value)) &&
+        calls.slice(0, at).some((other) => isRepeat(call, other)),
+    )
+    this.retried = new Set(repeats.map(({ f }) => f))
+  }
+
+  isRead({ f }: Call): boolean {
+    return this.safe.includes(f)
+  }
+
+  /** Chooses sets until no call of the sample adds anything new, the most novel first. */
+  chooseSets(): readonly CallSet[] {
+    let left = this.calls
+      .map((call) => this.surround(call))
+      .filter(({ before }) => before.length <= MAX_BEFORE + this.setUp.length)
+      .toSorted((a, b) => a.before.length - b.before.length)
+      .map((set) => ({ set, features: listFeatures(set) }))
+    const chosen: CallSet[] = []
+    while (chosen.length < MAX_SETS) {
+      const best = findBest(left, ({ features }) => -Math.min(...features.values()))
+      if (best === undefined) break
+      chosen.push({ ...best.set, rank: Math.min(...best.features.values()) })
+      const covered = [...best.features.keys()]
+      for (const { features } of left) for (const feature of covered) features.delete(feature)
+      left = left.filter(({ features }) => features.size > 0)
+    }
+    return chosen
+  }
+
+  /** The same set with all earlier writes, for a call whose state the related ones have not prepared. */
+  withAllWrites(set: CallSet): CallSet {
+    const before = this.listEarlierWrites(set.call)
+    return { ...set, before, rivals: set.rivals.filter(({ call }) => !before.includes(call)) }
+  }
+
+  private surround(call: Call): CallSet {
+    const before = this.listPrerequisites(call)
+    const score = (other: Call): number =>
+      // A call that has failed in the sample probably does nothing.
+      scoreRelation(call, other) * (other.outcome === 'ok' ? 1 : 0.5) -
+      Math.abs(other.at - call.at) / 1000
+    const others = this.calls.filter(
+      (other) => other !== call && !before.includes(other) && !this.setUp.includes(other),
+    )
+    const possible = others.filter(
+      (other) => other.thread !== call.thread && !(this.isRead(call) && this.isRead(other)),
+    )
+    const rivals = groupByF(possible)
+      .map((group) => findBest(group, score)!)
+      .map((rival) => ({ call: rival, isRelated: scoreRelation(call, rival) >= RELATED }))
+    // The final reads of a run cover its keys.
+    const reads = call.key === undefined ? this.calls.filter((other) => this.isRead(other)) : []
+    const looks = groupByF(reads)
+      .map((group) => findBest(group, score)!)
+      .filter((read) => scoreRelation(call, read) >= RELATED)
+    return {
+      before,
+      call,
+      rivals,
+      after: [...(this.retried.has(call.f) ? [call] : []), ...looks],
+      rank: 0,
+    }
+  }
+
+  private listEarlierWrites(call: Call): readonly Call[] {
+    return this.calls.filter(
+      (other) => other.at < call.at && !this.isRead(other) && other.outcome !== 'fail',
+    )
+  }
+
+  /** The earlier writes to its key. Without keys, the last related write of each `f`, and the calls that its input came from. */
+  private listPrerequisites(call: Call): readonly Call[] {
+    const earlier = this.listEarlierWrites(call)
+    const related = earlier.filter((other) => scoreRelation(call, other) >= RELATED)
+    const chosen = new Set(
+      call.key === undefined
+        ? groupByF(related.toReversed()).map(
+            (group) => findBest(group, (other) => scoreRelation(call, other))!,
+          )
+        : related,
+    )
+    for (const later of chosen) {
+      const origin = earlier.findLast(
+        (other) => other.at < later.at && listOrigins(other, later).length > 0,
+      )
+      if (origin !== undefined) chosen.add(origin)
+    }
+    return earlier.filter((other) => chosen.has(other) || this.setUp.includes(other))
+  }
+}
+
+/** Maps what a set would add to the search to the rank that it then gets. */
+const listFeatures = ({ before, call, rivals }: CallSet): Map<string, number> => {
+  const { f, key, value, outcome } = call
+  const last = before.at(-1)?.f ?? 'nothing'
+  const close = rivals.flatMap(({ call: rival }) =>
+    scoreRelation(call, rival) >= 2 * RELATED ? [rival.f] : [],
+  )
+  const features: readonly (readonly [string, number])[] = [
+    ['', 0],
+    ...listTraits(value).map((trait) => [`with ${trait}`, 0.1] as const),
+    ...close.map((rival) => [`against ${rival}`, 0.1] as const),
+    [`after ${last}`, 0.2],
+    // A system may treat keys differently, as shards do.
+    [`of ${key}`, 0.4],
+    ...close.map((rival) => [`of ${key} against ${rival}`, 0.4] as const),
+    [`of ${key} after ${Math.min(3, before.length)}`, 0.8],
+  ]
+  return new Map(
+    features.map(([name, rank]) => [
+      `${f} ${outcome} ${name}`,
+      rank + (outcome === 'ok' ? 0 : 0.5),
+    ]),
+  )
+}
+
+/**
+ * A smaller run returns other IDs than the sample. This returns the set with the new IDs in its later calls, or undefined if it
+ * has them already.
+ * @param seen the calls of a run of this set
+ */
+export const rebindResults = (set: CallSet, seen: readonly Call[]): CallSet | undefined => {
+  const earlier = [...set.before, set.call]
+  const all = [...earlier, ...set.rivals.map(({ call }) => call), ...set.after]
+  for (const [place, origin] of earlier.entries()) {
+    const { result = null } = seen[place] ?? {}
+    const changes = new Map(
+      all
+        .slice(place + 1)
+        .flatMap((later) => listOrigins(origin, later))
+        .flatMap(({ path, value }) => {
+          const now = listLeaves(result).find((leaf) => leaf.path === path)?.value ?? value
+          return now === value ? [] : [[value, now] as const]
+        }),
+    )
+    if (changes.size === 0) continue
+    const rebind = (call: Call, at = Infinity): Call => {
+      if (at === place) return { ...call, result }
+      return at < place || call.f === origin.f
+        ? call
+        : { ...call, value: replaceLeaves(call.value, changes) }
+    }
+    return {
+      ...set,
+      before: set.before.map(rebind),
+      call: rebind(set.call, set.before.length),
+      rivals: set.rivals.map((rival) => ({ ...rival, call: rebind(rival.call) })),
+      after: set.after.map((call) => rebind(call)),
+    }
+  }
+  return undefined
+}

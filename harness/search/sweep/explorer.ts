@@ -1,0 +1,256 @@
+/**
+ * The systematic search of one configuration: one seed, workload and set of options. All its runs have the same start, so they
+ * continue from one snapshot.
+ *
+ * 1. A sample of the workload gives small sets of calls (`call-sets.ts`).
+ * 2. Each set runs without faults, and each fault lists the points at which it could have acted.
+ * 3. The set runs again for each new point. At a point that holds something back, it also runs with each rival call.
+ * 4. If a fault reveals new points, such as those of a retry or a recovery, these get a second fault.
+ *
+ * The idea of one fault at each distinct request is that of Filibuster (Meiklejohn et al., "Service-Level Fault Injection
+ * Testing", 2021). Unlike Filibuster, this needs no instrumented client library.
+ */
+import type { RunRecord } from '../../../results/run.ts'
+import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { Catalog } from '../../base/catalog.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import type { Fault } from '../../plugin/fault.ts'
+import type { FaultPoint, Recording } from '../../plugin/recording.ts'
+import type { Topology } from '../../plugin/topology.ts'
+import { planRun } from '../../run/plan.ts'
+import { isBefore } from '../../run/schedule/times.ts'
+import { roundToTenthMs } from '../minimize/reductions.ts'
+import { type Agenda, type Goal, nameGoal } from './agenda.ts'
+import { type CallSet, rebindResults, Sample } from './call-sets.ts'
+import { findEndOfFaults, type Script, toPlannedCall, toSchedule, toScript } from './script.ts'
+
+/** A run watches the system for this long after its call, and longer while new requests appear; s. */
+const WATCH_S = { usual: 3, longest: 12 }
+/** How long a rival call runs while the first call is held, s. The long hold outlasts short leases. */
+const HOLD_S = { brief: 0.3, long: 6 }
+/** The rival begins this long before a long hold ends, s. */
+const LATE_RIVAL_S = 1
+const MAX_FAULTS = 2
+/** How often a set may be changed because it did not do what it did in the sample. */
+const MAX_REPAIRS = 4
+
+/** What is added to the rank of a run. A rank of 0 is for the first fault at the first call of its kind. */
+const PENALTY = {
+  /** A run without a new fault comes before the runs that follow from it. */
+  probe: -0.5,
+  /** The point also exists without any call. */
+  background: 1.1,
+  /** Only the busy sample shows the point, and its runs cost more. */
+  load: 0.6,
+  /** Another configuration has the point too. */
+  repeated: 1.2,
+  secondFault: 1.3,
+  pair: 0.2,
+  unrelatedRival: 1.5,
+  readingRival: 0.8,
+  longHold: 1,
+}
+
+export interface ExplorerOptions {
+  /** A run of the workload without faults. */
+  readonly sample: RunRecord
+  readonly faults: ReadonlyMap<string, Fault>
+  readonly topology: Topology
+  readonly catalog: Catalog
+  readonly agenda: Agenda
+  /** Is added to the rank of all runs. */
+  readonly rank: number
+}
+
+type Point = FaultPoint & { readonly fault: string }
+
+interface Probe {
+  readonly script: Script
+  readonly rank: number
+  /** How long to record, s from the start of the main phase. */
+  readonly untilS: number
+  readonly set?: CallSet
+  readonly repairs?: number
+}
+
+export class Explorer {
+  private sample: Sample | undefined
+  /** The places that a run without calls has, and those that any run has had. */
+  private readonly background = new Set<string>()
+  private readonly known = new Set<string>()
+  /** The goals that this configuration has had first. */
+  private readonly own = new Set<string>()
+
+  constructor(private readonly options: ExplorerOptions) {}
+
+  begin(): void {
+    const { sample, agenda, rank } = this.options
+    const idle: Script = { calls: [], after: [], episodes: [], fromS: 0 }
+    agenda.add({
+      rank: rank + 2 * PENALTY.probe,
+      plan: () => sample,
+      learn: ({ recording }) => recording && this.learnSample(recording),
+    })
+    this.addProbe({ script: idle, rank: PENALTY.probe, untilS: WATCH_S.usual })
+  }
+
+  private learnSample(recording: Recording): void {
+    const { sample: run, catalog } = this.options
+    // Faults prove nothing about a system that does not work without them.
+    if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return
+    this.sample = new Sample(recording.calls, catalog.workloads.get(run.workload)!.safe)
+    for (const set of this.sample.chooseSets()) this.addSet(set)
+    const calls = recording.calls.map((call) => toPlannedCall(call, call.at))
+    const script = { calls, after: [], episodes: [], fromS: 0 }
+    this.addProbe({ script, rank: PENALTY.load, untilS: run.timeLimitS })
+  }
+
+  private addSet(set: CallSet, repairs = 0): void {
+    const script = toScript(set)
+    this.addProbe({ script, set, repairs, rank: set.rank, untilS: script.fromS + WATCH_S.usual })
+  }
+
+  private addProbe(probe: Probe): void {
+    this.options.agenda.add({
+      rank: this.options.rank + probe.rank + PENALTY.probe,
+      plan: () => this.planRun(probe.script, probe.untilS),
+      learn: ({ recording, verdict }) => {
+        if (recording && verdict.outcome !== 'violation') this.learnProbe(probe, recording)
+      },
+    })
+  }
+
+  private learnProbe(probe: Probe, recording: Recording): void {
+    const { set, repairs = 0 } = probe
+    const repaired = set && repairs < MAX_REPAIRS ? this.repair(set, recording) : undefined
+    if (repaired === undefined) this.addPoints(probe, recording)
+    else this.addSet(repaired, repairs + 1)
+  }
+
+  private addPoints(probe: Probe, recording: Recording): void {
+    const { script, set, untilS } = probe
+    const points = this.listPoints(recording, script, untilS)
+    const late = points.filter(({ at, actsAt = at }) => actsAt > (script.fromS + 2 * untilS) / 3)
+    const watchedS = untilS - script.fromS
+    if (set && watchedS < WATCH_S.longest && late.some(({ place }) => !this.known.has(place)))
+      this.addProbe({ ...probe, untilS: untilS + watchedS })
+    for (const { place } of this.listPoints(recording, script, Infinity)) this.known.add(place)
+    if (script.calls.length === 0) for (const { place } of points) this.background.add(place)
+    for (const point of points) {
+      const isBackground = this.background.has(point.place)
+      const rank = Math.max(0, probe.rank) + (isBackground ? PENALTY.background : 0)
+      this.addBranch(script, point, rank)
+      if (set && point.isHold) this.addPairs(set, point, rank)
+    }
+  }
+
+  /** Returns a better set if this one has not done what its calls did in the sample. */
+  private repair(set: CallSet, { calls }: Recording): CallSet | undefined {
+    const rebound = rebindResults(set, calls)
+    if (rebound !== undefined) return rebound
+    if (set.call.outcome !== 'ok' || calls[set.before.length]?.outcome === 'ok') return undefined
+    const whole = this.sample!.withAllWrites(set)
+    return whole.before.length > set.before.length ? whole : undefined
+  }
+
+  private addBranch(script: Script, point: Point, rank: number): void {
+    const { unit, place, way, at, actsAt = at } = point
+    const episode = toEpisode(point)
+    // Two episodes of one fault cannot overlap.
+    const isBusy = ({ fault, at: from = 0, for: length }: PlannedEpisode): boolean =>
+      fault === episode.fault && isBefore(at, from + length)
+    if (script.episodes.some(isBusy)) return
+    const branch = { ...script, episodes: [...script.episodes, episode], fromS: actsAt }
+    const goal = { unit, place, ...(way !== undefined && { way }) }
+    this.addGoal(goal, branch, rank + point.rank, (recording) => {
+      if (branch.episodes.length < MAX_FAULTS) this.followUp(branch, recording, rank)
+    })
+  }
+
+  /** Probes a run again if its fault has revealed new places. Its main phase has ended too early for a second fault. */
+  private followUp(script: Script, recording: Recording, rank: number): void {
+    const fresh = this.listPoints(recording, script, Infinity).filter(
+      ({ place }) => !this.known.has(place),
+    )
+    if (fresh.length === 0) return
+    for (const { place } of fresh) this.known.add(place)
+    const endS = findEndOfFaults(script)
+    const lastS = Math.max(endS, ...fresh.map(({ at, actsAt = at }) => actsAt))
+    const untilS = Math.min(lastS, endS + WATCH_S.longest) + 1
+    this.addProbe({ script, rank: rank + PENALTY.secondFault, untilS })
+  }
+
+  /** Adds the runs in which a rival call runs while the call of a set stands at this point. */
+  private addPairs(set: CallSet, point: Point, rank: number): void {
+    const script = toScript(set)
+    const { at, actsAt = at } = point
+    for (const { call: rival, isRelated } of set.rivals)
+      for (const isLong of [false, true]) {
+        const holdS = isLong ? HOLD_S.long : HOLD_S.brief + 2 * (rival.endS - rival.at)
+        const startS = roundToTenthMs(actsAt + (isLong ? holdS - LATE_RIVAL_S : 0.005))
+        const pair = {
+          ...script,
+          calls: [...script.calls, toPlannedCall(rival, startS)],
+          episodes: [{ ...toEpisode(point), for: roundToTenthMs(actsAt - at + holdS) }],
+        }
+        const penalty =
+          (isRelated ? 0 : PENALTY.unrelatedRival) +
+          (this.sample!.isRead(rival) ? PENALTY.readingRival : 0) +
+          (isLong ? PENALTY.longHold : 0)
+        const place = [set.call.f, rival.f, point.fault, point.place, isLong].join('\n')
+        const goal = { unit: 'order of two calls', place, way: `${set.call.f} and ${rival.f}` }
+        this.addGoal(goal, pair, rank + PENALTY.pair + penalty)
+      }
+  }
+
+  private addGoal(
+    goal: Goal,
+    script: Script,
+    rank: number,
+    learn?: (seen: Recording) => void,
+  ): void {
+    const { agenda, sample } = this.options
+    const name = nameGoal(goal)
+    if (!agenda.has(goal)) this.own.add(name)
+    agenda.add(
+      {
+        rank: this.options.rank + rank + (this.own.has(name) ? 0 : PENALTY.repeated),
+        goal,
+        plan: () => this.planRun(script, findEndOfFaults(script)),
+        learn: (result) => {
+          if (!hasTested(result, script)) return
+          agenda.cover(goal)
+          if (result.recording && result.verdict.outcome === 'valid') learn?.(result.recording)
+        },
+      },
+      `${sample.seed}\n${name}`,
+    )
+  }
+
+  private listPoints(recording: Recording, { fromS }: Script, untilS: number): readonly Point[] {
+    const { faults, topology } = this.options
+    return [...faults].flatMap(([fault, declared]) =>
+      declared.listPoints!({ ...recording, topology, fromS, untilS }).map((point) => ({
+        ...point,
+        fault,
+      })),
+    )
+  }
+
+  private planRun(script: Script, endS: number): RunRecord {
+    const { sample, catalog } = this.options
+    return planRun({ ...sample, ...toSchedule(script, endS), lenientFaults: true }, catalog)
+  }
+}
+
+const toEpisode = ({ at, for: length, fault, plan }: Point): PlannedEpisode => ({
+  at,
+  for: length,
+  fault,
+  plan,
+})
+
+/** Whether a run has a verdict, and all its faults have taken effect. */
+const hasTested = ({ verdict, activity }: RunResult, { episodes }: Script): boolean =>
+  verdict.valid !== 'unknown' &&
+  Object.values(activity?.faults ?? {}).reduce((sum, count) => sum + count, 0) === episodes.length

@@ -1,0 +1,76 @@
+/** Compares the calls of a run by their keys and values. It knows no workload. */
+import { isDeepStrictEqual } from 'node:util'
+import type { Json } from '../../../checkers/shared/fault-events.ts'
+import type { PlannedCall } from '../../../results/schedule.ts'
+import type { RecordedOperation } from '../../plugin/recording.ts'
+
+/** A number or a text inside a value. `field` is the name of the nearest field around it, and `path` leads there. */
+export interface Leaf {
+  readonly field: string
+  readonly path: string
+  readonly value: string | number
+}
+
+export const listLeaves = (value: Json, field = '', path = ''): readonly Leaf[] => {
+  if (typeof value === 'string' || typeof value === 'number') return [{ field, path, value }]
+  if (typeof value !== 'object' || value === null) return []
+  return Object.entries(value).flatMap(([name, part]) =>
+    listLeaves(part, Array.isArray(value) ? field : name, `${path}/${name}`),
+  )
+}
+
+/** Returns a value in which some numbers and texts are replaced. */
+export const replaceLeaves = (value: Json, by: ReadonlyMap<Json, Json>): Json => {
+  if (typeof value !== 'object' || value === null) return by.get(value) ?? value
+  if (Array.isArray(value)) return value.map((part) => replaceLeaves(part, by))
+  const fields = Object.entries(value).map(([name, part]) => [name, replaceLeaves(part, by)])
+  return Object.fromEntries(fields)
+}
+
+/**
+ * Lists what may send a value down another path in the code: its fields, flags and words, and whether a number is zero. IDs and
+ * amounts are left out.
+ * @example listTraits({ job: 7, delayMs: 0, stages: ['child', 'step'] }) // ['job', 'delayMs=0', 'stages=child', 'stages=step']
+ */
+export const listTraits = (value: Json, field = ''): readonly string[] => {
+  if (Array.isArray(value)) return [...new Set(value.flatMap((part) => listTraits(part, field)))]
+  if (typeof value === 'object' && value !== null)
+    return Object.entries(value).flatMap(([name, part]) => listTraits(part, name))
+  const isId = typeof value === 'number' ? value !== 0 : /\d|.{25}/.test(`${value}`)
+  return [isId ? field : `${field}=${value}`]
+}
+
+/** Whether a call repeats another, as a client's retry does. */
+export const isRepeat = (one: PlannedCall, other: PlannedCall): boolean =>
+  one.f === other.f && one.key === other.key && isDeepStrictEqual(one.value, other.value)
+
+/** The numbers and texts of a later call that an earlier call has returned, without having been given them. */
+export const listOrigins = (earlier: RecordedOperation, later: PlannedCall): readonly Leaf[] => {
+  if (earlier.f === later.f || earlier.outcome !== 'ok') return []
+  const given = listLeaves(earlier.value).map(({ value }) => value)
+  const wanted = listLeaves(later.value).map(({ value }) => value)
+  return listLeaves(earlier.result).filter(
+    ({ value }) => wanted.includes(value) && !given.includes(value),
+  )
+}
+
+/** From this score on, two calls probably touch the same thing. */
+export const RELATED = 1
+
+/**
+ * Scores how likely two calls touch the same thing: 0 if nothing says so. Calls with keys do if their keys are equal. Equal values
+ * add to the score, most of all in fields with the same name.
+ */
+export const scoreRelation = (one: RecordedOperation, other: RecordedOperation): number => {
+  if (one.key !== other.key && one.key !== undefined && other.key !== undefined) return 0
+  const [ours, theirs] = [listLeaves(one.value), listLeaves(other.value)]
+  const scores = ours.map(({ field, value }): number => {
+    const equal = theirs.filter((leaf) => leaf.value === value)
+    if (equal.length === 0) return 0
+    // Small numbers are often equal by chance.
+    return typeof value === 'string' || equal.some((leaf) => leaf.field === field) ? RELATED : 0.3
+  })
+  const origins = listOrigins(one, other).length + listOrigins(other, one).length
+  const base = one.key !== undefined && one.key === other.key ? RELATED : 0
+  return scores.reduce((sum, score) => sum + score, base + RELATED * Math.min(1, origins))
+}

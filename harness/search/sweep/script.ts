@@ -1,0 +1,61 @@
+/** Turns a set of calls and some episodes into the schedule of a small run. */
+import type { PlannedCall, PlannedEpisode, Schedule } from '../../../results/schedule.ts'
+import { roundToTenthMs } from '../minimize/reductions.ts'
+import type { CallSet } from './call-sets.ts'
+
+/** The time between two calls that must not overlap, s. It is added to their durations in the sample. */
+const GAP_S = 0.05
+/** The time in which a system may react to a fault, before clients look at the result; s. */
+const REACTION_S = 0.2
+
+export interface Script {
+  /** The calls up to the one under test. */
+  readonly calls: readonly PlannedCall[]
+  /** The calls at the end. Their times are ignored. */
+  readonly after: readonly PlannedCall[]
+  readonly episodes: readonly PlannedEpisode[]
+  /** Further faults act after this time, s. */
+  readonly fromS: number
+}
+
+export const toPlannedCall = ({ thread, f, key, value }: PlannedCall, at: number): PlannedCall => ({
+  at,
+  thread,
+  f,
+  ...(key !== undefined && { key }),
+  value,
+})
+
+export const toScript = ({ before, call, after }: CallSet): Script => {
+  let next = GAP_S
+  const calls = [...before, call].map((one) => {
+    const at = roundToTenthMs(next)
+    next += GAP_S + 2 * (one.endS - one.at)
+    return toPlannedCall(one, at)
+  })
+  return { calls, after, episodes: [], fromS: roundToTenthMs(calls.at(-1)!.at - GAP_S / 5) }
+}
+
+export const findEndOfFaults = ({ episodes }: Script): number =>
+  Math.max(0, ...episodes.map(({ at = 0, for: length }) => at + length))
+
+/** @param endS the main phase lasts until then, so that faults can act until then. Later calls of the script are left out */
+export const toSchedule = (
+  script: Script,
+  endS: number,
+): { schedule: Schedule; timeLimitS: number } => {
+  const end = roundToTenthMs(endS + REACTION_S)
+  const after = script.after.map((call, place) =>
+    toPlannedCall(call, roundToTenthMs(end + place * GAP_S)),
+  )
+  const calls = [...script.calls.filter(({ at }) => at <= end), ...after]
+  const isIdle = after.length === 0 && findEndOfFaults(script) < endS
+  return {
+    schedule: {
+      ...(isIdle && { quiet: [{ at: roundToTenthMs(endS), for: REACTION_S }] }),
+      episodes: [...script.episodes],
+      calls,
+    },
+    timeLimitS: Math.ceil(end + after.length * GAP_S + 1),
+  }
+}

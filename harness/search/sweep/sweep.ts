@@ -1,0 +1,144 @@
+/**
+ * The systematic search of a hunt on virtual time. It chooses configurations, and lets an `Explorer` search each. All their runs
+ * wait in one agenda, so that the likeliest come first whatever the budget.
+ */
+import { pluralize } from '../../../results/report/text.ts'
+import type { RunRecord } from '../../../results/run.ts'
+import { backends } from '../../backends/index.ts'
+import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import type { Fault } from '../../plugin/fault.ts'
+import type { System } from '../../plugin/system.ts'
+import { planRun } from '../../run/plan.ts'
+import { buildTopology } from '../../run/schedule/topology.ts'
+import { drawRun, type Hunt, hasOwnSchedule, possibleFaults } from '../hunt/draw.ts'
+import { Variety } from '../hunt/variety.ts'
+import { Agenda, type Task, type UnitCoverage } from './agenda.ts'
+import { Explorer } from './explorer.ts'
+
+/** About 120 calls, from which the small runs take theirs. */
+const SAMPLE = { timeLimitS: 3, rate: 40 }
+const MIN_CLIENTS = 3
+const MAX_CONFIGURATIONS = 12
+/** Is added to the ranks of each further configuration. */
+const CONFIGURATION_RANK = 0.6
+
+/** Returns the faults that a hunt can search systematically; none if it has a schedule of its own, or another backend. */
+export const listSweptFaults = (hunt: Hunt, catalog: Catalog): ReadonlyMap<string, Fault> => {
+  if (!backends[hunt.backend].isInspectable || hasOwnSchedule(hunt)) return new Map()
+  const system = requirePlugIn('system', catalog.systems, hunt.system)
+  const wanted = [...catalog.faults].filter(
+    ([name, fault]) => fault.listPoints !== undefined && (hunt.faults?.includes(name) ?? true),
+  )
+  const possible = possibleFaults(
+    { ...hunt, faults: wanted.map(([name]) => name) },
+    system,
+    catalog,
+  )
+  return new Map(wanted.filter(([name]) => possible.includes(name)))
+}
+
+export class Sweep {
+  private readonly agenda = new Agenda()
+  private readonly running = new Map<RunRecord, Task>()
+  private readonly variety: Variety
+  private readonly system: System
+  private readonly configurations = new Set<string>()
+  private hasNewConfigurations = true
+
+  /** @param takeSeed returns a seed that no other run of the hunt has */
+  constructor(
+    private readonly hunt: Hunt,
+    private readonly catalog: Catalog,
+    private readonly takeSeed: () => number,
+  ) {
+    this.system = requirePlugIn('system', catalog.systems, hunt.system)
+    this.variety = new Variety(hunt, catalog)
+  }
+
+  /** The rank of the next run: 0 for the likeliest faults, 2 for those that seldom find a bug, and infinite if there is none. */
+  get rank(): number {
+    const isDue = (): boolean =>
+      this.configurations.size * CONFIGURATION_RANK < this.agenda.rank &&
+      // A run that is under way may add better ones.
+      (this.running.size === 0 || Number.isFinite(this.agenda.rank))
+    if (this.hasNewConfigurations && isDue()) this.addConfiguration()
+    return this.agenda.rank
+  }
+
+  /** Plans the next run. Undefined if there is none now; the runs under way may still add some. */
+  next(): RunRecord | undefined {
+    const task = Number.isFinite(this.rank) ? this.agenda.take()! : undefined
+    if (task === undefined) return undefined
+    const run = task.plan()
+    this.running.set(run, task)
+    return run
+  }
+
+  /** Whether `next` has planned this run, and `learn` has not had its result yet. */
+  owns(run: RunRecord): boolean {
+    return this.running.has(run)
+  }
+
+  learn(run: RunRecord, result: RunResult): void {
+    const task = this.running.get(run)!
+    this.running.delete(run)
+    task.learn(result)
+  }
+
+  measure(): readonly UnitCoverage[] {
+    return this.agenda.measure()
+  }
+
+  private addConfiguration(): void {
+    const { hunt, catalog, agenda, configurations, system } = this
+    const seed = this.takeSeed()
+    const workload = this.variety.chooseWorkload()
+    const options = this.variety.chooseOptions(workload, seed)
+    const rank = configurations.size * CONFIGURATION_RANK
+    const name = JSON.stringify([workload, options])
+    this.hasNewConfigurations =
+      !configurations.has(name) && configurations.size < MAX_CONFIGURATIONS
+    if (!this.hasNewConfigurations) return
+    configurations.add(name)
+    this.variety.add({ workload, options })
+    // Two workers of an application show all that three do, and cost less.
+    const isApplication = system.dependencies !== undefined && system.sizes.allowed.includes(2)
+    const nodes = hunt.nodes ?? (isApplication ? 2 : system.sizes.default)
+    const usual = {
+      rate: SAMPLE.rate,
+      placement: 'spread',
+      concurrency: Math.max(MIN_CLIENTS, nodes),
+    } as const
+    const { quietTimeS: _, ...drawn } = drawRun(
+      { ...usual, ...hunt, nodes, workload, options },
+      seed,
+      catalog,
+    )
+    const timeLimitS = (SAMPLE.timeLimitS * SAMPLE.rate) / Math.max(drawn.rate, SAMPLE.rate / 10)
+    const sample = planRun({ ...drawn, timeLimitS, schedule: { episodes: [] } }, catalog)
+    const topology = buildTopology(system, nodes, hunt.systemVersion)
+    new Explorer({
+      sample,
+      faults: listSweptFaults(hunt, catalog),
+      topology,
+      catalog,
+      agenda,
+      rank,
+    }).begin()
+  }
+}
+
+/**
+ * Says what a systematic search has covered, with one line for each unit.
+ * @example '  34 kinds of requests: 34 lost, 30 answered in vain; 12 runs left'
+ */
+export const describeSweep = (units: readonly UnitCoverage[]): readonly string[] =>
+  units.map(({ unit, places, tried, left }) => {
+    const [noun = '', ...rest] = unit.split(' of ')
+    const name = [pluralize(places, noun), ...rest.map((one) => one.replace(/(?<!s)$/, 's'))].join(
+      ' of ',
+    )
+    const ways = Object.entries(tried).map(([way, count]) => `${count} ${way}`)
+    return `  ${name}: ${ways.join(', ') || 'none tried'}; ${left === 0 ? 'all done' : `${pluralize(left, 'run')} left`}`
+  })

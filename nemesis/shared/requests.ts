@@ -1,0 +1,145 @@
+/**
+ * Shared code for the faults that act at one request between two nodes. Random faults almost never hit the one statement that
+ * matters. So random runs do not draw these faults; the systematic search puts them at each distinct request instead.
+ */
+import { z } from 'zod'
+import {
+  CLIENTS,
+  type ClusterWith,
+  type Evidence,
+  expandNames,
+  type FaultPoint,
+  type Injection,
+  listEndpoints,
+  type Member,
+  type Random,
+  type RecordedRun,
+  type RequestTrap,
+  type SentRequest,
+  type Topology,
+  unknownEndpoints,
+} from '../../harness/index.ts'
+
+/** How long an injection waits for its request. */
+const WAIT_S = 5
+/** An episode begins at most this long before its request. Episodes that begin together share more of their runs. */
+const LEAD_S = 2
+/** A poll is another request when it finds work. But answers also vary for no reason, so only a few of them count. */
+const MAX_ANSWERS = 3
+
+const end = z.string().min(1).exactOptional()
+
+export const requestFields = {
+  /** The sender and the receiver: a node, a helper, a role, a service or `clients`. Default: any. */
+  from: end,
+  to: end,
+  /** The first words of the request, without its numbers and IDs. Default: any. */
+  request: z.string().max(220).exactOptional(),
+  /** The fault acts at the n-th such request from the start of the episode. */
+  nth: z.int().min(1).max(1_000_000).default(1),
+}
+export const requestSchema = z.strictObject(requestFields)
+export type RequestPlan = z.infer<typeof requestSchema>
+
+/** The request that the fault has hit, or null. */
+export type Hit = { readonly hit: SentRequest | null }
+
+const listEnds = (name: string | undefined, members: readonly Member[]): readonly string[] =>
+  name === undefined
+    ? [...members.map((member) => member.name), CLIENTS]
+    : expandNames([name], members)
+
+/** Waits for the request of a plan, and acts on it or on its answer. */
+export const trapRequest = async (
+  cluster: ClusterWith<'requests'>,
+  owner: string,
+  { from, to, request: prefix = '', nth }: RequestPlan,
+  how: Pick<RequestTrap, 'part' | 'action'>,
+): Promise<Injection<Hit>> => {
+  const members = listEndpoints(cluster)
+  const trap = { from: listEnds(from, members), to: listEnds(to, members), prefix, nth, ...how }
+  const hit = (await cluster.requests.trap(owner, trap, 1000 * WAIT_S)) ?? null
+  const ends = [hit?.from, hit?.to]
+  return {
+    targets: members.flatMap(({ name }) => (ends.includes(name) ? name : [])),
+    done: { hit },
+  }
+}
+
+/** @param say makes the sentence from a description of the request */
+export const describeHit = ({ hit }: Hit, say: (request: string) => string): Evidence =>
+  hit === null
+    ? { held: false, summary: `no such request came within ${WAIT_S} s` }
+    : { held: true, summary: say(`the request "${hit.words}" from ${hit.from} to ${hit.to}`) }
+
+export const sharedRequestFaultFields = {
+  isOnlyIfNamed: true,
+  evidence: 'the supervisor names the request',
+  unknownNodes: ({ from, to }: RequestPlan, topology: Topology): readonly string[] =>
+    unknownEndpoints(
+      [from, to].flatMap((name) => (name === undefined || name === CLIENTS ? [] : name)),
+      topology,
+    ),
+  plan: (_: Topology, random: Random): RequestPlan => ({ nth: random.int(1, 20) }),
+} as const
+
+/** A distinct request of a recorded run. */
+export interface DistinctRequest extends SentRequest {
+  /** When it or its answer was sent, s. */
+  readonly actsAt: number
+  /** Returns the point of an episode that acts there, and ends `lengthS` later. */
+  toPoint(way: string, rank: FaultPoint['rank'], lengthS: number): FaultPoint<RequestPlan>
+}
+
+/** Lists the first request of each kind. Nodes of one service or role count as one. */
+export const listDistinctRequests = (
+  { events, topology, fromS, untilS }: RecordedRun,
+  part: RequestTrap['part'],
+): readonly DistinctRequest[] => {
+  const members = listEndpoints(topology)
+  const groups = new Map(members.map(({ name, service, role }) => [name, service ?? role]))
+  const answers = new Map(
+    events.flatMap((one) => (one.type === 'answer' ? [[one.number, one]] : [])),
+  )
+  const requests = events.flatMap((one) =>
+    one.type === 'request' && one.at > fromS && one.at < untilS ? [one] : [],
+  )
+  const seen = new Map<string, Set<string>>()
+  return requests.flatMap((request, index) => {
+    const [from, to] = [request.from, request.to].map((name) => groups.get(name) ?? name) as [
+      string,
+      string,
+    ]
+    const answer = answers.get(request.number)
+    const kind = `${from} to ${to}: ${request.words}`
+    const place = `${kind} -> ${answer?.words ?? ''}`
+    const places = seen.get(kind) ?? new Set()
+    const actsAt = part === 'request' ? request.at : (answer?.at ?? Infinity)
+    const at = fromS + LEAD_S * Math.floor((request.at - fromS) / LEAD_S)
+    if (places.has(place) || places.size === MAX_ANSWERS || actsAt >= Math.min(untilS, at + WAIT_S))
+      return []
+    seen.set(kind, places.add(place))
+    const [senders, receivers] = [listEnds(from, members), listEnds(to, members)]
+    const counts = (other: typeof request): boolean =>
+      other.at > at &&
+      senders.includes(other.from) &&
+      receivers.includes(other.to) &&
+      other.words.startsWith(request.words)
+    const nth = 1 + requests.slice(0, index).filter(counts).length
+    const plan = { from, to, request: request.words, nth }
+    const toPoint: DistinctRequest['toPoint'] = (way, rank, lengthS) => ({
+      unit: 'kind of request',
+      place,
+      way,
+      rank,
+      at,
+      for: lengthS === 0 ? actsAt - at : Math.ceil(1e4 * (actsAt - at + lengthS)) / 1e4,
+      plan,
+      actsAt,
+    })
+    return [{ ...request, actsAt, toPoint }]
+  })
+}
+
+/** Lengths of a delay, s: within the usual timeouts, past short timeouts and leases, and past the common 30 s. */
+export const DELAYS_S = { brief: 1, usual: 6, long: 40 } as const
