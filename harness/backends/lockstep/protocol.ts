@@ -29,6 +29,10 @@ export const COMMANDS = {
   advance: { time: 'integer' },
   reseed: { seed: 'integer' },
   avoid_dead_end: DEAD_END,
+
+  snapshot: { id: 'integer' },
+  restore: { id: 'integer' },
+  forget: { id: 'integer' },
   bind: { source: 'text', target: 'text' },
   start: { id: 'integer', ...NODE, folder: 'text', argv: 'texts', env: 'texts' },
   input: { ...TREE, bytes: 'bytes' },
@@ -108,6 +112,7 @@ export const EVENTS = {
   stuck: { ...TREE, reason: 'text' },
   difference: { ...TREE, kind: 'text', cause: 'text', text: 'text' },
   dead_end: DEAD_END,
+  snapshots: { problem: 'text', bytes: 'integer' },
   request: { number: 'integer', ...REQUEST },
   answer: { number: 'integer', words: 'text' },
   trapped: { id: 'integer', ...REQUEST },

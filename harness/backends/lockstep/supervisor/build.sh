@@ -9,4 +9,4 @@ library="$compile -O2 -fPIC -shared -nostdlib -fno-stack-protector -Wl,--build-i
 
 $library -o "$output/vdso.so" guest/vdso.c -Wl,-T,guest/vdso.ld,--hash-style=both,-soname=linux-vdso.so.1
 $library -o "$output/preload.so" guest/preload.c
-$compile -O1 "$@" -o "$output/supervisor" ./*.c
+$compile -O1 "$@" -o "$output/supervisor" ./*.c snapshot/*.c

@@ -148,7 +148,7 @@ static const Call calls[MAX_CALLS] = {
     CALL(fchownat, handle_chown, always),
 
     /* Only disk faults (disk.c, names.c) and the times of files (stamps.c) depend on these. */
-    CALL(mmap, let_pass, always),
+    CALL(mmap, handle_mmap, always),
     CALL(msync, let_pass, always),
     CALL(truncate, let_pass, always),
     CALL(ftruncate, let_pass, always),

@@ -130,6 +130,11 @@ long complete_handshakes(void) {
   return next;
 }
 
+/* Call this after a restore, which has created new sockets. */
+void renew_handshakes(ino_t (*renew_socket)(ino_t inode)) {
+  FOR_EACH(Handshake, handshake, handshakes) handshake->inode = renew_socket(handshake->inode);
+}
+
 static void begin_handshake(const Thread *thread, int socket, const Node *server, int port) {
   Handshake **last = &handshakes;
   while (*last) last = &(*last)->next;

@@ -47,8 +47,9 @@ static dev_t identify_device(dev_t device) {
   return device;
 }
 
+static void *tree;
+
 static File *find_file(dev_t device, ino_t inode) {
-  static void *tree;
   finish_creation();
   File key = {.device = identify_device(device), .inode = inode};
   File **found = tfind(&key, &tree, compare_files);
@@ -57,6 +58,29 @@ static File *find_file(dev_t device, ino_t inode) {
   File *file = memcpy(resize(NULL, sizeof key), &key, sizeof key);
   tsearch(file, &tree, compare_files);
   return file;
+}
+
+/* Returns the entry of a file, which is then no longer in the tree, or NULL. */
+static File *take_file(dev_t device, ino_t inode) {
+  File key = {.device = identify_device(device), .inode = inode};
+  File **found = tfind(&key, &tree, compare_files), *file = found ? *found : NULL;
+  if (file) tdelete(&key, &tree, compare_files);
+  return file;
+}
+
+/* Moves entries to new inodes. All leave first, because two files may have swapped their inodes. */
+void renew_files(const Renewal *renewals, size_t count) {
+  File **files = resize(NULL, count * sizeof *files);
+  for (size_t i = 0; i < count; i++)
+    files[i] = take_file(renewals[i].old_device, renewals[i].old_inode);
+  for (size_t i = 0; i < count; i++) {
+    free(take_file(renewals[i].new_device, renewals[i].new_inode));
+    if (!files[i]) continue;
+    files[i]->device = identify_device(renewals[i].new_device);
+    files[i]->inode = renewals[i].new_inode;
+    tsearch(files[i], &tree, compare_files);
+  }
+  free(files);
 }
 
 ino_t find_shown_inode(dev_t device, ino_t inode) { return find_file(device, inode)->shown_inode; }

@@ -18,6 +18,12 @@ typedef struct {
   Effect effect;
 } NameArgument;
 
+/* A file that a restore has created again (snapshot/). */
+typedef struct {
+  dev_t old_device, new_device;
+  ino_t old_inode, new_inode;
+} Renewal;
+
 /* paths.c */
 bool find_path(int fd, char path[PATH_MAX]);
 int reopen(int fd, int flags);
@@ -30,6 +36,7 @@ int open_parent(const Thread *thread, NameArgument name, char last[NAME_MAX + 1]
 /* files.c */
 Handler handle_stat, handle_utime, handle_fallocate, handle_sync;
 ino_t find_shown_inode(dev_t device, ino_t inode);
+void renew_files(const Renewal *renewals, size_t count);
 void note_new_device(dev_t device);
 void note_file_write(const struct stat *file);
 void note_new_file(const struct stat *file, long wall_time);

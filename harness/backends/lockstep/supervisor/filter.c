@@ -85,8 +85,19 @@ static void add_call(Filter *filter, int number) {
   jump->jf = &filter->instructions[filter->length] - jump - 1;
 }
 
+/* The calls that would notice that memory comes from a snapshot (snapshot/lazy.c). */
+static void add_memory_calls(Filter *filter) {
+  const int advice[] = {MADV_DONTNEED, MADV_DONTNEED_LOCKED, MADV_FREE, MADV_WIPEONFORK};
+  add_rule(filter, BPF_JEQ, SYS_mremap, SECCOMP_RET_TRACE);
+  add(filter, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_madvise, 0,
+                                           1 + 2 * LENGTH(advice)));
+  add_load(filter, offsetof(struct seccomp_data, args[2]));
+  for (size_t i = 0; i < LENGTH(advice); i++)
+    add_rule(filter, BPF_JEQ, advice[i], SECCOMP_RET_TRACE);
+}
+
 /* Called in a new process tree before `execve`. Its descendants inherit the filter. */
-void install_filter(void) {
+void install_filter(bool is_restored) {
   Filter filter = {0};
   add_load(&filter, offsetof(struct seccomp_data, arch));
   add_rule(&filter, BPF_JEQ, AUDIT_ARCH_I386, SECCOMP_RET_KILL_PROCESS);
@@ -95,6 +106,7 @@ void install_filter(void) {
   add_rule(&filter, BPF_JGE, MAX_CALLS, REFUSE);
   for (int number = 0; number < MAX_CALLS; number++)
     if (find_call(number)->name) add_call(&filter, number);
+  if (is_restored) add_memory_calls(&filter);
   add(&filter, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
 
   struct sock_fprog program = {filter.length, filter.instructions};

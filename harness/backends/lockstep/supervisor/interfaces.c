@@ -214,11 +214,17 @@ void create_network(Node *node) {
   switch_network(home);
 }
 
+/* Returns a new socket in a node's jail, or with NULL among the programs. It is -1 on failure. */
+int open_any_socket(const Node *node, int domain, int type, int protocol) {
+  if (node) switch_network(node->jail->network);
+  int fd = socket(domain, type | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
+  if (node) switch_network(home);
+  return fd;
+}
+
 /* Returns a new TCP socket in a jail. */
 int open_socket(const Node *node) {
-  switch_network(node->jail->network);
-  int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  int fd = open_any_socket(node, AF_INET, SOCK_STREAM, 0);
   if (fd < 0) fail("cannot create a socket");
-  switch_network(home);
   return fd;
 }

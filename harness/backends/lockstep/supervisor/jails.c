@@ -41,6 +41,7 @@ void mount_into_jail(const Node *node, const char *source, const char *target) {
   char place[32];
   /* A volume that is a copy of a link would lead to the host. */
   if (lstat(source, &file) || S_ISLNK(file.st_mode)) fail("cannot find %s", source);
+  mount_count++;
   int fd = open_mount_point(node->jail->root, target, S_ISDIR(file.st_mode));
   snprintf(place, sizeof place, "/proc/self/fd/%d", fd);
   if (mount(source, place, NULL, MS_BIND | MS_REC, NULL)) fail("cannot mount %s", target);
@@ -95,6 +96,7 @@ static void mount_root(Node *node, const char *image) {
 void create_jail(Node *node, JailSettings settings) {
   Jail *jail = node->jail = resize(NULL, sizeof *jail);
   *jail = (Jail){settings, SANDBOX};
+  mount_count++;
   jail->settings.hostname = strndup(settings.hostname, HOST_NAME_MAX);
   jail->settings.image = strdup(settings.image);
   if (*settings.image) mount_root(node, settings.image);

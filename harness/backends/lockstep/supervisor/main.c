@@ -56,16 +56,6 @@ static void raise_file_limit(void) {
   setrlimit(RLIMIT_NOFILE, &files);
 }
 
-/*
- * The kernel would kill the process trees anyway, but their processor time counts for `time` only
- * if a parent has waited for them.
- */
-static void end_all_trees(void) {
-  /* The supervisor is process 1 of its namespace, so this reaches only its process trees. */
-  kill(-1, SIGKILL);
-  while (waitpid(-1, NULL, __WALL) > 0 || errno == EINTR) continue;
-}
-
 int main(int argc, char **argv) {
   if (argc < 3) fail("usage: supervisor SEED SPIN_LIMIT_MS [TRACE_FILE]");
   /* `enter_namespaces` starts this program again, as process 1. */
@@ -82,6 +72,7 @@ int main(int argc, char **argv) {
   create_sandbox();
   start_watchdog();
   serve_commands();
+  /* The kernel would kill them anyway, but `time` counts only processes that were waited for. */
   end_all_trees();
   return 0;
 }

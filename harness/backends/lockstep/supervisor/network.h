@@ -28,6 +28,7 @@ typedef struct {
 #define ETHERNET_INDEX 1000
 void start_loopback(void);
 void create_network(Node *node);
+int open_any_socket(const Node *node, int domain, int type, int protocol);
 int open_socket(const Node *node);
 
 /* sockets.c */
@@ -69,6 +70,7 @@ long measure_round_trip(const Node *from, const Node *to, long *answers);
 /* connect.c */
 Handler handle_connect, handle_getpeername;
 long complete_handshakes(void);
+void renew_handshakes(ino_t (*renew_socket)(ino_t inode));
 
 /* network.c */
 typedef struct {

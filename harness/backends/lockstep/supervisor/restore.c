@@ -79,7 +79,7 @@ static bool give_name_back(const Entry *entry, const Repair *repairs, size_t cou
   return create_again(entry->before, entry->folder->fd, entry->name);
 }
 
-static void remove_recursively(int parent, const char *name) {
+void remove_recursively(int parent, const char *name) {
   if (!unlinkat(parent, name, 0) || errno != EISDIR) return;
   DIR *folder = fdopendir(openat(parent, name, O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   for (struct dirent *entry; folder && (entry = readdir(folder));)

@@ -17,6 +17,8 @@
 ClockPage *const clock_page = &(ClockPage){0};
 volatile ClockPage *shared_clock;
 Node nodes[MAX_NODES];
+/* Counts the mounts and the jails, because no snapshot can undo them. */
+long mount_count;
 char vdso_code[VDSO_SIZE];
 
 void write_text(const char *path, const char *text) {
@@ -136,6 +138,7 @@ static const char *join(const char *folder, const char *name) {
 
 /* Shows a file or folder of the host to the process trees, at the absolute path `target`. */
 void bind_into_sandbox(const char *source, const char *target) {
+  mount_count++;
   bind_path(source, join(SANDBOX, target));
 }
 

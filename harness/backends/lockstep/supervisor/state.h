@@ -63,6 +63,8 @@ typedef struct Process {
   int fatal_signal;     /* for which SIGKILL has stood in (`end_process_1`), or 0 */
   uint32_t program;     /* a hash of the name of its executable */
   long used;            /* its processor time */
+  bool is_restored;     /* from a snapshot; or it descends from such a process */
+  Bytes lazy_ranges;    /* snapshot/lazy.c */
 } Process;
 
 typedef enum {

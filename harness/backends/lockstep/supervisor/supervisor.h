@@ -28,6 +28,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/ptrace.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -55,6 +56,9 @@
 /* The supervisor knows the system calls with lower numbers. */
 #define MAX_CALLS 450
 #define PAGE 4096L
+#ifndef MADV_DONTNEED_LOCKED
+#define MADV_DONTNEED_LOCKED 24
+#endif
 
 /*
  * The folder that process trees see as `/`. It is a tmpfs that covers /sys, in this run's mount
@@ -90,6 +94,7 @@ static inline long later(long a, long b) { return a > b ? a : b; }
 extern ClockPage *const clock_page;
 extern volatile ClockPage *shared_clock;
 extern Node nodes[MAX_NODES];
+extern long mount_count;
 extern char vdso_code[VDSO_SIZE];
 void write_text(const char *path, const char *text);
 void become_root(const char *own_proc);
@@ -104,16 +109,25 @@ static inline long now(void) { return clock_page->now; }
 
 /* trees.c */
 extern Tree *trees;
+void reset_process(void);
+void enter_node(const Node *node);
+void set_trace_options(pid_t pid);
+void note_proc_of(pid_t pid);
 void start_tree(int id, Node *node, char *const argv[], char *const env[], const char *folder);
 Tree *find_tree(int id);
 void signal_tree(Tree *tree, int signal);
 void feed_trees(void);
 bool report_ended_trees(void);
+void end_all_trees(void);
 void give_up_after_turn(Tree *tree, const char *reason);
 void give_up(Thread *thread, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* release.c */
 void release_trees(void);
+
+/* snapshot/ */
+int pass_memory_calls(Thread *thread, int status);
+void handle_mmap(Thread *thread);
 
 /* threads.c */
 extern Thread *threads;
@@ -215,7 +229,7 @@ typedef struct {
 const Call *find_call(long number);
 
 /* filter.c */
-void install_filter(void);
+void install_filter(bool is_restored);
 bool was_refused(const Thread *thread);
 
 /* differences.c */
@@ -268,6 +282,7 @@ long measure_clock_offset(const Node *node);
 Handler handle_alarm, handle_itimer, handle_timer_create, handle_timer_delete, handle_timer_time,
     handle_eventfd, handle_timerfd_create, handle_timerfd_time;
 long fire_timers(void);
+void renew_timers(long (*renew_eventfd)(long id));
 void remove_timers(const Process *process, bool keeps_those_that_survive_exec);
 
 /* signals.c */

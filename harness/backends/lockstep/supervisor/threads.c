@@ -30,6 +30,7 @@ static Process *add_process(pid_t pid, const Process *parent, Tree *tree) {
   Process *process = resize(NULL, sizeof *process);
   *process = (Process){.next = processes, .pid = pid, .tree = tree};
   process->has_signalfd = parent && parent->has_signalfd;
+  process->is_restored = parent && parent->is_restored;
   if (parent) process->segv_action = parent->segv_action;
   if (parent) process->program = parent->program;
   process->pidfd = syscall(SYS_pidfd_open, pid, 0);
@@ -231,6 +232,7 @@ void forget_dead_threads(void) {
     if (!process->has_ended) link = &process->next;
     else {
       *link = process->next;
+      free(process->lazy_ranges.data);
       free(process);
     }
   }

@@ -99,6 +99,12 @@ void remove_timers(const Process *process, bool keeps_those_that_survive_exec) {
   }
 }
 
+/* Call this after a restore, which has created new eventfds. */
+void renew_timers(long (*renew_eventfd)(long id)) {
+  FOR_EACH(Timer, timer, timers)
+    if (timer->kind == TIMERFD) timer->id = renew_eventfd(timer->id);
+}
+
 /* Returns the present time on the scale of `due`. */
 static long find_present(const Timer *timer) {
   return is_real_time(timer->clock) ? now() : timer->process->used;

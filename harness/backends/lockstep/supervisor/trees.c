@@ -25,7 +25,7 @@ static void set_soft_limit(int resource, rlim_t value) {
  * Undoes what a process inherits from the user's shell, and switches off the randomness of the
  * kernel and the processor.
  */
-static void reset_process(void) {
+void reset_process(void) {
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, NULL);
@@ -38,17 +38,22 @@ static void reset_process(void) {
   if (prctl(PR_SET_TSC, PR_TSC_SIGSEGV)) fail("cannot trap RDTSC");
 }
 
-static _Noreturn void become_tree(Node *node, char *const argv[], char *const env[],
-                                  const char *folder) {
+/* Called in a child of `fork_into`. It stops first, so that the supervisor can set its options. */
+void enter_node(const Node *node) {
   if (ptrace(PTRACE_TRACEME, 0, 0, 0)) fail("cannot use ptrace");
   kill(getpid(), SIGSTOP);
   if (node->jail) enter_jail(node);
   else if (chroot(SANDBOX)) fail("cannot enter the sandbox");
+}
+
+static _Noreturn void become_tree(Node *node, char *const argv[], char *const env[],
+                                  const char *folder) {
+  enter_node(node);
   /* The supervisor's copies would keep the pipes and sockets of other process trees open. */
   if (syscall(SYS_close_range, 3, ~0U, 0)) fail("cannot close descriptors, which needs Linux 5.9");
   if (chdir(folder)) fail("cannot enter %s", folder);
   reset_process();
-  install_filter();
+  install_filter(false);
   sched_yield();
   /* `execvp` searches the PATH of `environ`. */
   environ = (char **)env;
@@ -76,14 +81,21 @@ static void create_pipes(Tree *tree, int standard[3]) {
 }
 
 /* The kernel reuses the device numbers of /proc, depending on what else runs on the host. */
-static void note_proc_of(const Thread *thread) {
+void note_proc_of(pid_t pid) {
   char path[32];
   struct stat proc;
-  snprintf(path, sizeof path, "/proc/%d/root", thread->tid);
+  snprintf(path, sizeof path, "/proc/%d/root", pid);
   int root = open(path, O_PATH | O_CLOEXEC), folder = open_in_root(root, "/proc", O_PATH, 0);
   if (!fstat(folder, &proc)) note_new_device(proc.st_dev);
   close(folder);
   close(root);
+}
+
+void set_trace_options(pid_t pid) {
+  long options = PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK |
+                 PTRACE_O_TRACEVFORK | PTRACE_O_TRACEEXEC | PTRACE_O_TRACESYSGOOD |
+                 PTRACE_O_EXITKILL;
+  if (ptrace(PTRACE_SETOPTIONS, pid, 0, options)) fail("cannot use ptrace");
 }
 
 void start_tree(int id, Node *node, char *const argv[], char *const env[], const char *folder) {
@@ -105,14 +117,11 @@ void start_tree(int id, Node *node, char *const argv[], char *const env[], const
   Thread *thread = add_thread(tree->first_pid, NULL, tree);
   if (node->jail && !node->jail->first) node->jail->first = thread->process;
   await_stop(thread);
-  long options = PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK |
-                 PTRACE_O_TRACEVFORK | PTRACE_O_TRACEEXEC | PTRACE_O_TRACESYSGOOD |
-                 PTRACE_O_EXITKILL;
-  if (ptrace(PTRACE_SETOPTIONS, tree->first_pid, 0, options)) fail("cannot use ptrace");
+  set_trace_options(tree->first_pid);
   /* It is confined when it reaches its first trapped call. No other thread may see it before. */
   ptrace(PTRACE_CONT, thread->tid, 0, 0);
   await_stop(thread);
-  if (thread->state != DEAD && is_process_1(thread->process)) note_proc_of(thread);
+  if (thread->state != DEAD && is_process_1(thread->process)) note_proc_of(thread->tid);
 }
 
 void signal_tree(Tree *tree, int signal) {
@@ -121,6 +130,13 @@ void signal_tree(Tree *tree, int signal) {
     process->is_killed |= process->tree == tree && signal == SIGKILL;
   FOR_EACH(Process, process, processes)
     if (process->tree == tree && !process->has_ended) send_signal(process, signal);
+}
+
+/* Kills all processes, and leaves the lists as they are. */
+void end_all_trees(void) {
+  /* The supervisor is process 1 of its namespace, so this reaches only its process trees. */
+  kill(-1, SIGKILL);
+  while (waitpid(-1, NULL, __WALL) > 0 || errno == EINTR) continue;
 }
 
 /* Moves waiting input into the pipes, as far as it fits. */

@@ -122,6 +122,7 @@ static bool resume(Thread *thread) {
   thread->signal = 0;
   thread->runs_freely = true;
   int status = await_stop(thread);
+  if (thread->process->is_restored) status = pass_memory_calls(thread, status);
   thread->runs_freely = false;
   stops++;
   read_shared_clock(thread);

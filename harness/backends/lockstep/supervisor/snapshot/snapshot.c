@@ -1,0 +1,214 @@
+/* The commands `snapshot`, `restore` and `forget`. snapshot.h has the idea. */
+#include "snapshot.h"
+#include <stdarg.h>
+
+LASTING Snapshot *snapshot;
+LASTING const char *obstacle;
+static LASTING Snapshot *snapshots;
+/* The processes of the last restore map its pages. `contents.c` refers to that of the last pass. */
+static LASTING const Snapshot *origin, *last_passed;
+static LASTING LIST(Renewal) renewals;
+
+/* Keeps the first reason. */
+void refuse(const char *format, ...) {
+  static char reason[256];
+  if (obstacle) return;
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(reason, sizeof reason, format, arguments);
+  va_end(arguments);
+  obstacle = reason;
+}
+
+static int compare_regions(const void *first, const void *second) {
+  const Region *a = first, *b = second;
+  return (a->offset > b->offset) - (a->offset < b->offset);
+}
+
+static bool is_in_use(const Region *region) {
+  FOR_EACH(Snapshot, other, snapshots)
+    if (bsearch(region, other->regions.items, other->regions.count, sizeof *region,
+                compare_regions))
+      return true;
+  return false;
+}
+
+static void destroy(Snapshot *unlisted) {
+  if (last_passed == unlisted) forget_contents();
+  EACH(region, unlisted->regions)
+    if (!is_in_use(region)) free_region(*region);
+  free_pool(unlisted->pool);
+}
+
+static void destroy_forgotten(void) {
+  for (Snapshot **link = &snapshots, *one; (one = *link);) {
+    if (!one->is_forgotten || one == origin) link = &one->next;
+    else {
+      *link = one->next;
+      destroy(one);
+    }
+  }
+}
+
+/* The checks that cost little come first, and change nothing. */
+static void describe_run(void) {
+  if (!has_own_heap() || trace || !open_store())
+    return refuse("this supervisor cannot save itself");
+  forget_dead_threads();
+  FOR_EACH(Thread, thread, threads) check_thread(thread);
+  list_descriptors(&snapshot->own_table, getpid());
+  size_t count = 0;
+  FOR_EACH(Process, process, processes)
+    count = ADD(snapshot->processes) - snapshot->processes.items + 1;
+  FOR_EACH(Process, process, processes)
+    if (!obstacle) describe_process(&snapshot->processes.items[--count], process);
+  if (obstacle) return;
+  describe_zombies();
+  EACH(saved, snapshot->processes) {
+    check_family(saved);
+    if (!saved->process) continue;
+    save_table(&saved->table, saved->process);
+    check_epolls(&saved->table, saved->process);
+  }
+  save_table(&snapshot->own_table, NULL);
+  check_epolls(&snapshot->own_table, NULL);
+  check_sockets();
+}
+
+static void save_run(void) {
+  describe_run();
+  if (!obstacle) save_segments(NULL);
+  for (const Node *node = nodes; node < nodes + MAX_NODES && !obstacle; node++)
+    if (node->jail && node->jail->first) save_segments(node->jail);
+  if (!obstacle) {
+    save_files(&snapshot->files);
+    last_passed = snapshot;
+  }
+  save_places();
+  close_copies();
+  if (!obstacle) save_last_ids();
+  EACH(saved, snapshot->processes)
+    if (saved->process && !obstacle) save_process(saved);
+  if (obstacle) return;
+  save_ready_events(0);
+  snapshot->own_state = save_own_state();
+  await_later_times();
+}
+
+static void report(const char *problem) {
+  struct stat status = {0};
+  fstat(store, &status);
+  SEND(snapshots, .problem = problem ?: "", .bytes = status.st_blocks * 512);
+  flush_events();
+}
+
+SERVE(snapshot) {
+  pool = NULL;
+  obstacle = NULL;
+  snapshot = allot(sizeof *snapshot);
+  *snapshot = (Snapshot){snapshots, in.id, .mount_count = mount_count, .channel = 3};
+  save_run();
+  snapshot->pool = pool;
+  snapshot->is_complete = true;
+  if (obstacle) destroy(snapshot);
+  else {
+    qsort(snapshot->regions.items, snapshot->regions.count, sizeof(Region), compare_regions);
+    snapshots = snapshot;
+  }
+  report(obstacle);
+}
+
+/* Notes that a file, a pipe or a socket has another inode than at the time of the snapshot. */
+void note_renewal(const struct stat *old, const struct stat *new) {
+  if (old->st_dev != new->st_dev || old->st_ino != new->st_ino)
+    *ADD(renewals) = (Renewal){old->st_dev, new->st_dev, old->st_ino, new->st_ino};
+}
+
+static ino_t renew_inode(dev_t device, ino_t inode) {
+  EACH(renewal, renewals)
+    if (renewal->old_device == device && renewal->old_inode == inode) return renewal->new_inode;
+  return inode;
+}
+
+static ino_t renew_socket(ino_t inode) {
+  FOR_EACH(Object, object, snapshot->objects)
+    if (object->kind == SOCKET && object->status.st_ino == inode)
+      return renew_inode(object->status.st_dev, inode);
+  return 0;
+}
+
+static long renew_eventfd(long id) {
+  char info[512];
+  FOR_EACH(Object, object, snapshot->objects) {
+    if (object->kind != EVENTFD || object->eventfd_id != id) continue;
+    read_text(info, sizeof info, "/proc/self/fdinfo/%d", object->fd);
+    return find_field(info, "eventfd-id:", 10);
+  }
+  return LONG_MAX;
+}
+
+/* The supervisor's lists know some objects by numbers that the kernel has chosen. */
+static void renew_numbers(void) {
+  FOR_EACH(Tree, tree, trees)
+    for (int i = 0; i < 2; i++)
+      tree->output_inodes[i] = renew_inode(tree->pipe_device, tree->output_inodes[i]);
+  renew_handshakes(renew_socket);
+  renew_timers(renew_eventfd);
+  for (const Node *node = nodes; node < nodes + MAX_NODES; node++)
+    FOR_EACH(DataFile, file, find_disk(node)->log.files) {
+      struct stat status;
+      if (fstat(file->fd, &status)) fail("cannot inspect a data file");
+      file->device = status.st_dev;
+      file->inode = status.st_ino;
+    }
+}
+
+static void apply_renewals(void) {
+  renew_files(renewals.items, renewals.count);
+  renewals = (typeof(renewals)){0};
+}
+
+static void restore_run(void) {
+  end_all_trees();
+  clear_own_table(&snapshot->own_table);
+  restore_own_state(snapshot->own_state);
+  restore_files(&snapshot->files);
+  apply_renewals();
+  spawn_processes();
+  restore_objects();
+  EACH(saved, snapshot->processes)
+    if (saved->process) restore_process(saved);
+  restore_last_ids();
+  close_channel();
+  restore_own_table(&snapshot->own_table);
+  restore_interests(0);
+  renew_numbers();
+  apply_renewals();
+  close_copies();
+  FOR_EACH(Nameless, file, snapshot->nameless) close(file->fd);
+  await_later_times();
+}
+
+static Snapshot *find_snapshot(long id) {
+  FOR_EACH(Snapshot, one, snapshots)
+    if (one->id == id && !one->is_forgotten) return one;
+  fail("there is no snapshot %ld", id);
+}
+
+SERVE(restore) {
+  snapshot = find_snapshot(in.id);
+  /* This includes every new jail. */
+  if (snapshot->mount_count != mount_count) return report("the mounts have changed");
+  pool = NULL;
+  restore_run();
+  free_pool(pool);
+  origin = last_passed = snapshot;
+  destroy_forgotten();
+  report(NULL);
+}
+
+SERVE(forget) {
+  find_snapshot(in.id)->is_forgotten = true;
+  destroy_forgotten();
+  report(NULL);
+}

@@ -1,0 +1,244 @@
+/* Describes sockets. Both ends of every connection are in the run, and in the same network. */
+#include "sockets.h"
+#include <linux/sock_diag.h>
+#include <linux/rtnetlink.h>
+#include <linux/sockios.h>
+#include <linux/unix_diag.h>
+#include <netinet/udp.h>
+#include <sys/ioctl.h>
+
+#define SEND_SHUTDOWN 2
+
+static const int options[][2] = {
+    {SOL_SOCKET, SO_REUSEADDR},       {SOL_SOCKET, SO_REUSEPORT},
+    {SOL_SOCKET, SO_KEEPALIVE},       {SOL_SOCKET, SO_RCVTIMEO},
+    {SOL_SOCKET, SO_SNDTIMEO},        {SOL_SOCKET, SO_LINGER},
+    {SOL_SOCKET, SO_RCVBUF},          {SOL_SOCKET, SO_SNDBUF},
+    {SOL_SOCKET, SO_RCVLOWAT},        {SOL_SOCKET, SO_BROADCAST},
+    {SOL_SOCKET, SO_OOBINLINE},       {SOL_SOCKET, SO_PASSCRED},
+    {SOL_SOCKET, SO_TIMESTAMP},       {SOL_SOCKET, SO_TIMESTAMPNS},
+    {SOL_SOCKET, SO_RXQ_OVFL},        {IPPROTO_IP, IP_TOS},
+    {IPPROTO_IP, IP_PKTINFO},         {IPPROTO_IP, IP_RECVERR},
+    {IPPROTO_IP, IP_RECVTOS},         {IPPROTO_IP, IP_RECVTTL},
+    {IPPROTO_IP, IP_MTU_DISCOVER},    {IPPROTO_IP, IP_FREEBIND},
+    {IPPROTO_IP, IP_MULTICAST_LOOP},  {IPPROTO_IPV6, IPV6_V6ONLY},
+    {IPPROTO_IPV6, IPV6_RECVPKTINFO}, {IPPROTO_IPV6, IPV6_RECVTCLASS},
+    {IPPROTO_TCP, TCP_NODELAY},       {IPPROTO_TCP, TCP_CORK},
+    {IPPROTO_TCP, TCP_KEEPIDLE},      {IPPROTO_TCP, TCP_KEEPINTVL},
+    {IPPROTO_TCP, TCP_KEEPCNT},       {IPPROTO_TCP, TCP_USER_TIMEOUT},
+    {IPPROTO_TCP, TCP_DEFER_ACCEPT},  {IPPROTO_TCP, TCP_NOTSENT_LOWAT},
+    {IPPROTO_UDP, UDP_SEGMENT},       {IPPROTO_UDP, UDP_GRO},
+};
+
+static bool read_any_option(int fd, Option *option) {
+  option->size = sizeof option->value;
+  return !getsockopt(fd, option->level, option->name, option->value, &option->size);
+}
+
+/* Sets only those that differ, because setting the size of a buffer also fixes it. */
+void restore_options(const Object *object) {
+  EACH(wanted, object->socket->options) {
+    Option option = {wanted->level, wanted->name};
+    if (read_any_option(object->fd, &option) && !memcmp(option.value, wanted->value, wanted->size))
+      continue;
+    option = *wanted;
+    /* The kernel doubles these. */
+    bool is_size =
+        option.level == SOL_SOCKET && (option.name == SO_RCVBUF || option.name == SO_SNDBUF);
+    if (is_size) *(int *)option.value /= 2;
+    if (setsockopt(object->fd, option.level, option.name, option.value, option.size))
+      fail("cannot set the option %d of a socket again", option.name);
+  }
+}
+
+static const Node *find_network(int socket) {
+  struct stat wanted = {0}, status;
+  int network = ioctl(socket, SIOCGSKNS);
+  fstat(network, &wanted);
+  close(network);
+  for (const Node *node = nodes; node < nodes + MAX_NODES; node++)
+    if (node->jail && !fstat(node->jail->network, &status) && status.st_ino == wanted.st_ino)
+      return node;
+  return NULL;
+}
+
+static int count_bytes(int socket, unsigned long queue) {
+  int size = 0;
+  ioctl(socket, queue, &size);
+  return size;
+}
+
+static void save_unread(Object *object) {
+  int size = count_bytes(object->fd, SIOCINQ);
+  object->unread = (Bytes){allot(size), size};
+  if (size > 0 && recv(object->fd, object->unread.data, size, MSG_PEEK | MSG_DONTWAIT) != size)
+    refuse("the unread bytes of a socket cannot be copied");
+}
+
+static void save_tcp(Object *object, short events) {
+  Socket *socket = object->socket;
+  struct tcp_info info = {0};
+  getsockopt(object->fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info});
+  socket->state = info.tcpi_state;
+  socket->backlog = info.tcpi_sacked;
+  socket->has_stopped_sending = socket->state == TCP_FIN_WAIT2;
+  switch (socket->state) {
+  case TCP_LISTEN:
+  case TCP_SYN_SENT: return;
+  case TCP_CLOSE:
+    if (events & POLLRDHUP) refuse("a socket is open after the end of its connection");
+    return;
+  case TCP_ESTABLISHED:
+  case TCP_CLOSE_WAIT:
+  case TCP_FIN_WAIT2:
+    if (count_bytes(object->fd, SIOCOUTQ) > 0) refuse("a connection is congested");
+    if (socket->state != TCP_CLOSE_WAIT && events & POLLRDHUP)
+      refuse("a socket has stopped reading");
+    return save_unread(object);
+  default: refuse("a connection is closing");
+  }
+}
+
+/* Every interface is in the group of all hosts, which the list shows as 010000E0. */
+static bool has_joined_group(pid_t pid) {
+  char *text = read_proc(pid, "net/igmp");
+  bool has_joined = false;
+  for (const char *line = text; (line = strstr(line, "\n\t\t\t\t")); line++)
+    has_joined |= strtoul(line, NULL, 16) != htonl(INADDR_ALLHOSTS_GROUP);
+  free(text);
+  return has_joined;
+}
+
+static void save_udp(Object *object, short events) {
+  object->socket->state = TCP_CLOSE;
+  if (events & (POLLIN | POLLRDHUP)) refuse("a datagram waits for its receiver");
+  if (has_joined_group(object->holder)) refuse("a socket has joined a multicast group");
+}
+
+/* Only sock_diag(7) tells the peer of a Unix socket. */
+static void diagnose_unix(const Object *object) {
+  Socket *socket = object->socket;
+  struct {
+    struct nlmsghdr header;
+    struct unix_diag_req body;
+  } request = {{sizeof request, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST},
+               {AF_UNIX, .udiag_ino = object->status.st_ino,
+                .udiag_show = UDIAG_SHOW_PEER | UDIAG_SHOW_RQLEN, .udiag_cookie = {~0U, ~0U}}};
+  struct {
+    struct nlmsghdr header;
+    struct unix_diag_msg body;
+    char attributes[256];
+  } reply = {0};
+  int kernel = open_any_socket(socket->node, AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG);
+  int size = write(kernel, &request, sizeof request) < 0 ? 0 : read(kernel, &reply, sizeof reply);
+  close(kernel);
+  if (reply.header.nlmsg_type != SOCK_DIAG_BY_FAMILY) return refuse("the kernel lacks unix_diag");
+  socket->state = reply.body.udiag_state;
+  size -= sizeof reply.header + sizeof reply.body;
+  for (struct rtattr *one = (void *)reply.attributes; RTA_OK(one, size);
+       one = RTA_NEXT(one, size)) {
+    const uint32_t *values = RTA_DATA(one);
+    if (one->rta_type == UNIX_DIAG_PEER) socket->peer_inode = values[0];
+    if (one->rta_type == UNIX_DIAG_RQLEN) socket->backlog = values[1];
+    if (one->rta_type == UNIX_DIAG_SHUTDOWN)
+      socket->has_stopped_sending = *(uint8_t *)values & SEND_SHUTDOWN;
+  }
+}
+
+static void save_unix(Object *object, short events) {
+  const Socket *socket = object->socket;
+  const char *path = socket->own.local.sun_path;
+  diagnose_unix(object);
+  bool has_name = socket->own.size > sizeof(sa_family_t) || socket->peer.size > sizeof(sa_family_t);
+  if (socket->state == TCP_ESTABLISHED && has_name) refuse("a connection to a Unix socket is open");
+  if (*path) {
+    struct stat status;
+    object->place = (Place){object->jail, path};
+    int file = *path == '/' ? open_socket_file(object, O_PATH | O_NOFOLLOW) : -1;
+    if (fstat(file, &status) || !S_ISSOCK(status.st_mode)) refuse("the socket %s has moved", path);
+    close(file);
+  }
+  char *info = read_proc(getpid(), "fdinfo/%d", object->fd);
+  if (find_field(info, "scm_fds:", 10)) refuse("descriptors are on their way through a socket");
+  free(info);
+  if (socket->state == TCP_LISTEN) return;
+  if (socket->type == SOCK_STREAM) save_unread(object);
+  else if (events & POLLIN) refuse("a datagram waits for its receiver");
+}
+
+static void save_addresses(Socket *socket, int fd) {
+  socket->own.size = socket->peer.size = sizeof socket->own.local;
+  getsockname(fd, &socket->own.any, &socket->own.size);
+  if (socket->domain == AF_UNIX) {
+    if (getpeername(fd, &socket->peer.any, &socket->peer.size)) socket->peer.size = 0;
+    return;
+  }
+  /* Unlike `getpeername`, this also works during a handshake. */
+  socket->peer.size = socket->own.size;
+  if (getsockopt(fd, SOL_SOCKET, SO_PEERNAME, &socket->peer.any, &socket->peer.size))
+    socket->peer.size = 0;
+}
+
+void save_socket(Object *object) {
+  int fd = object->fd, type = read_option(fd, SOL_SOCKET, SO_TYPE);
+  bool listens = read_option(fd, SOL_SOCKET, SO_ACCEPTCONN);
+  /* These belong to a jail's network. */
+  if (!object->holder && (listens || type == SOCK_RAW)) return;
+  Socket *socket = object->socket = allot(sizeof *socket);
+  *socket = (Socket){find_network(fd), read_option(fd, SOL_SOCKET, SO_DOMAIN), type,
+                     read_option(fd, SOL_SOCKET, SO_PROTOCOL)};
+  object->kind = SOCKET;
+  save_addresses(socket, fd);
+  for (size_t i = 0; i < LENGTH(options); i++) {
+    Option option = {options[i][0], options[i][1]};
+    if (read_any_option(fd, &option)) *ADD(socket->options) = option;
+  }
+  /* The kernel shows a waiting connection or an error only to a call that takes it away. */
+  struct pollfd state = {fd, POLLIN | POLLPRI | POLLRDHUP};
+  poll_now(&state, 1);
+  if (state.revents & (POLLERR | POLLPRI)) return refuse("a socket has an error");
+  if (listens && state.revents & POLLIN) return refuse("a connection waits for its server");
+  bool is_internet = socket->domain == AF_INET || socket->domain == AF_INET6;
+  if (socket->domain == AF_UNIX) save_unix(object, state.revents);
+  else if (is_internet && socket->protocol == IPPROTO_TCP) save_tcp(object, state.revents);
+  else if (is_internet && is_udp(fd)) save_udp(object, state.revents);
+  else refuse("a socket of the family %d is open", socket->domain);
+}
+
+static bool is_same_endpoint(const Address *first, const Address *second) {
+  Endpoint a = endpoint_of(&first->internet), b = endpoint_of(&second->internet);
+  return a.host == b.host && a.port == b.port;
+}
+
+static bool is_other_end(const Object *end, const Object *other) {
+  const Socket *a = end->socket, *b = other->socket;
+  if (a->domain == AF_UNIX || b->domain == AF_UNIX) return a->peer_inode == other->status.st_ino;
+  return a->node == b->node && a->protocol == IPPROTO_TCP && b->protocol == IPPROTO_TCP &&
+         a->peer.size && b->peer.size && is_same_endpoint(&a->own, &b->peer) &&
+         is_same_endpoint(&a->peer, &b->own);
+}
+
+/* The order in which such sockets have joined their port decides which one gets a connection. */
+static bool shares_port(const Object *first, const Object *second) {
+  const Socket *a = first->socket, *b = second->socket;
+  return first != second && a->domain != AF_UNIX && a->node == b->node && a->domain == b->domain &&
+         a->protocol == b->protocol && !a->peer.size && !b->peer.size &&
+         a->own.internet.sin6_port && is_same_endpoint(&a->own, &b->own);
+}
+
+/* Finds the other end of each connection. */
+void check_sockets(void) {
+  FOR_EACH(Object, end, snapshot->objects) {
+    if (end->kind != SOCKET || obstacle) continue;
+    Socket *socket = end->socket;
+    FOR_EACH(Object, other, snapshot->objects) {
+      if (other->kind != SOCKET) continue;
+      if (is_other_end(end, other)) socket->other = other;
+      if (shares_port(end, other)) refuse("several sockets share a port");
+    }
+    bool needs_other = socket->domain == AF_UNIX
+                           ? socket->peer_inode != 0
+                           : socket->state == TCP_ESTABLISHED || socket->state == TCP_FIN_WAIT2;
+    if (needs_other && !socket->other) refuse("the other end of a connection is missing");
+  }
+}

@@ -1,0 +1,103 @@
+/* The registers of a thread, its signals, and what else the kernel keeps for each thread. */
+#include "snapshot.h"
+#include <elf.h>
+#include <linux/kcmp.h>
+#include <stddef.h>
+#include <sys/prctl.h>
+#include <sys/uio.h>
+
+#define MAX_VECTORS_SIZE (4 * PAGE)
+/* The results with which the kernel marks a call that it may restart. */
+#define FIRST_RESTART_CODE (-516)
+#define LAST_RESTART_CODE (-512)
+
+/* Returns the event of ptrace at which a thread stands, or 0 for a signal or the end of a call. */
+static int read_event(pid_t tid) {
+  siginfo_t info;
+  if (ptrace(PTRACE_GETSIGINFO, tid, 0, &info)) return -1;
+  return info.si_signo == SIGTRAP && (info.si_code & 0xff) == SIGTRAP ? info.si_code >> 8 : 0;
+}
+
+/* A thread must stand at the entry of a call, or between two instructions with nothing to do. */
+static bool stands_plainly(const Thread *thread) {
+  if (thread->signal || thread->state >= EXITED || thread->state == WAITS_FOR_VFORK) return false;
+  int event = read_event(thread->tid);
+  if (event != 0) return event == PTRACE_EVENT_SECCOMP;
+  Registers registers;
+  ptrace(PTRACE_GETREGS, thread->tid, 0, &registers);
+  long result = (long)registers.orig_rax < 0 ? 0 : (long)registers.rax;
+  bool was_interrupted =
+      result == -EINTR || (result >= FIRST_RESTART_CODE && result <= LAST_RESTART_CODE);
+  return !thread->is_in_call && !was_interrupted;
+}
+
+void check_thread(const Thread *thread) {
+  pid_t pid = thread->process->pid;
+  if (!stands_plainly(thread)) refuse("a thread is in the middle of a signal, a fork or its end");
+  if (syscall(SYS_kcmp, pid, thread->tid, KCMP_FILES, 0, 0) ||
+      syscall(SYS_kcmp, pid, thread->tid, KCMP_FS, 0, 0))
+    refuse("a thread has its own descriptors or folders");
+}
+
+static long locate_debug_register(int index) {
+  return offsetof(struct user, u_debugreg) + index * sizeof(long);
+}
+
+static void save_registers(SavedThread *saved) {
+  static char vectors[MAX_VECTORS_SIZE];
+  pid_t tid = saved->tid;
+  struct iovec place = {vectors, sizeof vectors};
+  if (ptrace(PTRACE_GETREGS, tid, 0, &saved->registers) ||
+      ptrace(PTRACE_GETREGSET, tid, NT_X86_XSTATE, &place))
+    fail("cannot read the registers of thread %d", tid);
+  if (read_event(tid) != PTRACE_EVENT_SECCOMP) saved->registers.orig_rax = -1;
+  saved->vectors = (Bytes){memcpy(allot(place.iov_len), vectors, place.iov_len), place.iov_len};
+  for (size_t i = 0; i < LENGTH(saved->debug_registers); i++)
+    saved->debug_registers[i] = ptrace(PTRACE_PEEKUSER, tid, locate_debug_register(i), 0);
+}
+
+/* It leaves the thread ready for scripts. `place_thread` undoes that. */
+void save_thread(SavedThread *saved, const Thread *thread) {
+  pid_t tid = saved->tid = thread->tid;
+  saved->inner_tid = thread->inner_tid;
+  save_registers(saved);
+  saved->mask = block_signals(tid);
+  saved->nice = getpriority(PRIO_PROCESS, tid);
+  syscall(SYS_get_robust_list, tid, &saved->robust_list, &saved->robust_size);
+
+  Script script = start_script(tid);
+  long asked = add_data(&script, NULL, sizeof saved->asked);
+  CALL(&script, sigaltstack, 0, asked + offsetof(ThreadSettings, signal_stack));
+  CALL(&script, prctl, PR_GET_TID_ADDRESS, asked + offsetof(ThreadSettings, tid_address));
+  CALL(&script, prctl, PR_GET_PDEATHSIG, asked + offsetof(ThreadSettings, death_signal));
+  CALL(&script, prctl, PR_GET_NAME, asked + offsetof(ThreadSettings, name));
+  if (try_script(&script) < 0) refuse("this kernel does not tell the settings of a thread");
+  read_result(&script, asked, &saved->asked, sizeof saved->asked);
+  saved->asked.signal_stack.ss_flags &= ~SS_ONSTACK;
+}
+
+/* The thread must exist, and gets all but its main registers and its mask. */
+void restore_thread(const SavedThread *saved, pid_t inner_pid) {
+  pid_t tid = saved->tid;
+  const ThreadSettings *settings = &saved->asked;
+  Script script = start_long_script(tid);
+  CALL(&script, sigaltstack, add_data(&script, &settings->signal_stack, sizeof(stack_t)));
+  CALL(&script, set_tid_address, settings->tid_address);
+  CALL(&script, prctl, PR_SET_PDEATHSIG, settings->death_signal);
+  CALL(&script, prctl, PR_SET_NAME, add_data(&script, settings->name, sizeof settings->name));
+  if (saved->robust_list) CALL(&script, set_robust_list, saved->robust_list, saved->robust_size);
+  /* Only a thread itself may choose the details of its signals. */
+  EACH(info, saved->signals)
+    CALL(&script, rt_tgsigqueueinfo, inner_pid, saved->inner_tid, info->si_signo,
+         add_data(&script, info, sizeof *info));
+  run_script(&script);
+
+  if (getpriority(PRIO_PROCESS, tid) != saved->nice) setpriority(PRIO_PROCESS, tid, saved->nice);
+  if (ptrace(PTRACE_SETREGSET, tid, NT_X86_XSTATE,
+             &(struct iovec){saved->vectors.data, saved->vectors.size}))
+    fail("cannot set the registers of thread %d", tid);
+  /* Register 7 enables the first four. */
+  for (int i = 0; i < 8 && saved->debug_registers[7]; i++)
+    if (i < 4 || i == 7)
+      ptrace(PTRACE_POKEUSER, tid, locate_debug_register(i), saved->debug_registers[i]);
+}
