@@ -18,6 +18,7 @@ import type {
   SupportCheck,
 } from './cluster.ts'
 import type { RunControls, ShellRequest, StoppedRun } from './controls.ts'
+import type { BackendMemory } from './memory.ts'
 import type { ProgramRun } from './shared/maelstrom/processes.ts'
 
 /**
@@ -73,6 +74,8 @@ export interface OpenOptions {
   readonly controls: RunControls
   /** Given in a search. Wraps a starter so that consecutive runs share their cluster where that is safe. */
   readonly reuse?: ((starter: ClusterStarter) => ClusterStarter) | undefined
+  /** Given if the run may share its beginning with earlier runs. */
+  readonly memory?: BackendMemory | undefined
   /** Returns the end of an error message that names another backend for this run; empty if there is none. */
   advise(): string
 }

@@ -8,8 +8,11 @@ export interface RunControls {
   readonly branch?: { readonly atNs: number; readonly seed: number }
   /** Gets what the supervisor sees, with its time in ns. A recorded run takes the same steps as any other. */
   readonly record?: (event: RecordedEvent, time: number) => void
-  /** Stops all nodes at this time, and calls `visit`. The run cannot go on afterwards. */
-  readonly stop?: { readonly atNs: number; visit(run: StoppedRun): Promise<void> }
+  /**
+   * Stops all nodes at this time, and calls `visit`. The run then goes on, as if the visit had changed nothing. `visit` may return
+   * the time of the next stop.
+   */
+  readonly stop?: { readonly atNs: number; visit(run: StoppedRun): Promise<number | undefined> }
 }
 
 export interface StoppedRun {

@@ -36,7 +36,7 @@ export const replayWithStop = async (
       const { says, atNs } = findStop(stop, whole.folder)
       const ended = new AbortController()
       let exitCode: number | undefined
-      const visit = async (stopped: StoppedRun): Promise<void> => {
+      const visit = async (stopped: StoppedRun): Promise<undefined> => {
         const printLine = (line: string) => progress.printLine(line)
         printLine(`stopped at ${says}`)
         const request = { folder: join(store, 'stopped'), command, printLine, signal }

@@ -56,7 +56,7 @@ export interface Job {
   readonly keep: 'always' | 'unless-valid' | 'never'
   /** The command that repeats the run; absent: `schism replay` with its folder. */
   readonly command?: string
-  /** Marks a run of a search: the result includes `activity`, and containers are reused where that is safe. */
+  /** Marks a run of a search: the result includes `activity`, containers are reused where that is safe, and runs on virtual time share their beginning. */
   readonly isSearch?: boolean
   /** Replaces the executor's limits for the checkers. */
   readonly limits?: Partial<CheckLimits>

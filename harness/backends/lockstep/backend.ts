@@ -37,7 +37,7 @@ export const lockstepBackend: Backend = {
   refuse: refuseLockstep,
   probe,
   examine: async () => [await (await import('./environment.ts')).checkLockstep()],
-  open: async (run, { source, program }, { controls, advise }) => {
+  open: async (run, { source, program }, { controls, memory, advise }) => {
     const [missing] = await probe({ hasServers: program === undefined })
     if (missing !== undefined) throw new EnvironmentError(`${missing.says}${advise()}`)
     const { seed, timeLimitS, diskRules = 'ext4' } = run
@@ -45,8 +45,13 @@ export const lockstepBackend: Backend = {
     if (program !== undefined)
       return (await import('./programs.ts')).lockstepProgramEnvironment(program(run), settings)
     const { lockstepServerEnvironment } = await import('./servers/environment.ts')
+    const { Journal } = await import('./journal.ts')
+    const journal = memory?.keep(Journal)
     return withAdvice(
-      await lockstepServerEnvironment(source!, run.userSystem !== undefined, settings),
+      await lockstepServerEnvironment(source!, run.userSystem !== undefined, {
+        ...settings,
+        journal,
+      }),
       advise,
     )
   },

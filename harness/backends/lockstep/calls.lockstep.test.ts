@@ -93,7 +93,9 @@ describe('a thread that loops without a system call goes on, and does so exactly
       spinLimitMs: 500,
       mounts: [[await ensureCases(), '/cases']],
       onStart: (tree, supervisor) => {
-        supervisor.changeFiles(() => writeFileSync(supervisor.toHostPath('/tmp/note'), 'file\n'))
+        supervisor.changeFiles('note', () =>
+          writeFileSync(supervisor.toHostPath('/tmp/note'), 'file\n'),
+        )
         tree.write(Buffer.from('input\n'))
       },
     })

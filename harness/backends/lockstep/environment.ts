@@ -14,6 +14,7 @@ import type { RunControls } from '../controls.ts'
 import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
 import { Differences } from './differences.ts'
+import type { Journal } from './journal.ts'
 import type { DiskRules } from './nodes.ts'
 import { Supervisor } from './supervisor.ts'
 
@@ -28,6 +29,8 @@ export interface LockstepRun {
   /** Returns the advice for what the supervisor cannot run. */
   readonly advise: () => string
   readonly controls: RunControls
+  /** Lets the run share its beginning with earlier ones. Its cluster must use the sandbox's files only through the supervisor. */
+  readonly journal?: Journal | undefined
   readonly diskRules: DiskRules
 }
 
@@ -53,7 +56,7 @@ export interface Lockstep {
  * @throws EnvironmentError if this host cannot run the supervisor
  */
 export const lockstepEnvironment = async (
-  { seed, timeLimitS, advise, controls, diskRules }: LockstepRun,
+  { seed, timeLimitS, advise, controls, journal, diskRules }: LockstepRun,
   createCluster: (lockstep: Lockstep, request: ClusterRequest) => RunningCluster,
   hasRights: (node: string) => boolean = () => true,
 ): Promise<Environment> => {
@@ -81,6 +84,7 @@ export const lockstepEnvironment = async (
         executable,
         seed,
         traceFile,
+        journal,
         onDifference: differences.add.bind(differences),
       }
       const supervisor = await clock.standStill(Supervisor.start(clock, options))
@@ -92,15 +96,33 @@ export const lockstepEnvironment = async (
       onBranch((other) => supervisor.reseed(other))
       const lockstep = { clock, supervisor, diskRules, contact, record, giveUp, onBranch }
       const cluster = differences.attach(createCluster(lockstep, request))
-      const visit = async (): Promise<void> => {
-        const nodes = await supervisor.release()
-        await stop?.visit({ nodes, saveLogs: (folder) => cluster.saveLogs(folder) })
-        signal.throwIfAborted()
-      }
-      if (stop) clock.at(stop.atNs, () => clock.standStill(visit().catch((why) => loss.abort(why))))
+      if (stop)
+        stopAt(stop.atNs, { stop, lockstep, cluster, signal, onError: (why) => loss.abort(why) })
       return cluster
     },
   }
+}
+
+interface Stopping {
+  readonly stop: NonNullable<RunControls['stop']>
+  readonly lockstep: Lockstep
+  readonly cluster: RunningCluster
+  readonly signal: AbortSignal
+  onError(error: unknown): void
+}
+
+const stopAt = (ns: number, stopping: Stopping): void => {
+  const { stop, cluster, signal, onError } = stopping
+  const { clock, supervisor } = stopping.lockstep
+  const visit = async (): Promise<void> => {
+    clock.companion = undefined
+    const nodes = await supervisor.release()
+    const nextNs = await stop.visit({ nodes, saveLogs: (folder) => cluster.saveLogs(folder) })
+    signal.throwIfAborted()
+    clock.companion = supervisor
+    if (nextNs !== undefined) stopAt(nextNs, stopping)
+  }
+  clock.at(ns, () => clock.standStill(visit().catch(onError)))
 }
 
 let obstacle: Promise<string | undefined> | undefined

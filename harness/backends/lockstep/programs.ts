@@ -108,7 +108,7 @@ class LockstepHost implements ProgramHost {
   }
 
   changeFiles(change: () => void): void {
-    this.lockstep.supervisor.changeFiles(change)
+    this.lockstep.supervisor.changeFiles('data folder', change)
   }
 
   locateAssertions(node: string): string {

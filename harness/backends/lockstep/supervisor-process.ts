@@ -1,27 +1,45 @@
-/** One process of the supervisor, as a channel of messages. */
+/** One process of the supervisor, as a channel of requests and replies. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { EnvironmentError } from '../../base/errors.ts'
 import { type Message, MessageReader } from './protocol.ts'
+
+/** The messages up to the end of a `run`, or the answer to a command about snapshots. */
+export type Reply = readonly Message[]
+
+const LAST_MESSAGES: ReadonlySet<Message['name']> = new Set(['done', 'dead_end', 'snapshots'])
+
+interface Exchange {
+  readonly count: number
+  readonly replies: Reply[]
+  resolve(replies: readonly Reply[]): void
+  reject(error: Error): void
+}
 
 export class SupervisorProcess {
   /** What it has printed, which is nothing if all is well. */
   errors = ''
-  /** Resolves with a sentence about its end. */
-  readonly closed: Promise<string>
+  private readonly closed: Promise<void>
   private readonly child: ChildProcessWithoutNullStreams
+  private failure: Error | undefined
+  private open: Exchange | undefined
+  private messages: Message[] = []
 
-  constructor(executable: string, argv: readonly string[], onMessage: (message: Message) => void) {
+  constructor(executable: string, argv: readonly string[]) {
     // In a process group of its own, it does not get the user's Ctrl-C, so the run can still end in order.
     this.child = spawn(executable, argv, { detached: true, env: {} })
-    // A failed write means that the supervisor has ended, which `closed` reports.
+    // A failed write means that the supervisor has ended, which `close` reports.
     this.child.stdin.on('error', () => {})
-    const reader = new MessageReader(onMessage)
+    const reader = new MessageReader((message) => this.receive(message))
     this.child.stdout.on('data', (bytes: Buffer) => reader.receive(bytes))
     this.child.stderr.setEncoding('utf8').on('data', (text) => (this.errors += text))
     this.child.on('error', ({ message }) => (this.errors += message))
     this.closed = new Promise((resolve) => {
-      this.child.on('close', (code, signal) =>
-        resolve(this.errors.trim() || `it ended with ${signal ?? `exit code ${code}`}`),
-      )
+      this.child.on('close', (code, signal) => {
+        const why = this.errors.trim() || `it ended with ${signal ?? `exit code ${code}`}`
+        this.failure = new EnvironmentError(`the supervisor failed: ${why}`)
+        this.open?.reject(this.failure)
+        resolve()
+      })
     })
   }
 
@@ -29,16 +47,44 @@ export class SupervisorProcess {
     return this.child.pid!
   }
 
+  /** Whether it can take a request. */
+  get isIdle(): boolean {
+    return this.open === undefined && this.failure === undefined
+  }
+
+  /** Sends commands that have no reply. */
   write(bytes: Buffer): void {
     this.child.stdin.write(bytes)
   }
 
-  /** Lets it end when it next reads a command. */
-  endInput(): void {
-    this.child.stdin.end()
+  /**
+   * Sends requests, and returns a reply for each. After a dead end, the supervisor exits, and that reply is the last.
+   * @throws EnvironmentError if the supervisor ends
+   */
+  exchange(requests: readonly Buffer[]): Promise<readonly Reply[]> {
+    if (this.failure !== undefined) return Promise.reject(this.failure)
+    this.write(requests.length === 1 ? requests[0]! : Buffer.concat(requests))
+    return new Promise((resolve, reject) => {
+      this.open = { count: requests.length, replies: [], resolve, reject }
+    })
   }
 
-  kill(): void {
-    this.child.kill('SIGKILL')
+  /** Kills all process trees, and removes the sandbox and the snapshots. */
+  close(): Promise<void> {
+    // A supervisor that is in the middle of a request does not read its input.
+    if (this.open === undefined) this.child.stdin.end()
+    else this.child.kill('SIGKILL')
+    return this.closed
+  }
+
+  private receive(message: Message): void {
+    this.messages.push(message)
+    if (!LAST_MESSAGES.has(message.name)) return
+    const { count, replies, resolve } = this.open!
+    replies.push(this.messages)
+    this.messages = []
+    if (replies.length < count && message.name !== 'dead_end') return
+    this.open = undefined
+    resolve(replies)
   }
 }

@@ -7,7 +7,7 @@ import { EnvironmentError } from '../../base/errors.ts'
 import type { StoppedNode } from '../controls.ts'
 import type { Companion, Scheduler } from '../shared/simulated/scheduler.ts'
 import { mapHostPids } from './host-pids.ts'
-import { type Batch, type FileChange, Journal } from './journal.ts'
+import type { Journal } from './journal.ts'
 import {
   type Answer,
   type Command,
@@ -20,7 +20,7 @@ import {
   type Question,
   type QuestionArguments,
 } from './protocol.ts'
-import { SupervisorProcess } from './supervisor-process.ts'
+import { Timeline } from './timeline.ts'
 
 export interface SupervisorOptions {
   /** The result of `ensureSupervisor`. */
@@ -30,6 +30,8 @@ export interface SupervisorOptions {
   readonly spinLimitMs?: number
   /** The file that gets one line for each step: the time, the process tree, the thread, the call, and the digest so far. */
   readonly traceFile?: string | undefined
+  /** Lets the run share its beginning with the journal's earlier runs. A traced run shares nothing. */
+  readonly journal?: Journal | undefined
   /** Is called at the virtual time at which a process tree meets a difference from Linux. */
   onDifference?(difference: Difference): void
 }
@@ -116,31 +118,28 @@ export class Supervisor implements Companion {
   digest = ''
   /** How many system calls the scheduler has counted. */
   steps = 0
-  private child: SupervisorProcess
-  private readonly journal = new Journal()
-  /** The commands that lead a new supervisor past the dead ends so far. */
-  private readonly deadEnds: Buffer[] = []
-  /** While a new supervisor catches up, this gets its digests, and its other messages are dropped. */
-  private onRepeated: ((digest: string) => void) | undefined
+  private readonly timeline: Timeline
   private readonly trees = new Map<number, { listener: TreeListener; backlogBytes: number }>()
   private readonly questions: ((answer: never) => void)[] = []
   private startedTrees = 0
   private readonly owners = new Map<number, NonNullable<TreeSpec['owner']>>()
-  private readonly released: { readonly tree: number; readonly pid: number }[] = []
-  private commands: Buffer[] = []
+  private readonly commands: Buffer[] = []
   /** The supervisor's clock. It lags behind while all threads sleep, and may be a few µs ahead after a turn. */
   private time = 0
   /** No thread runs before this time, unless a command wakes it. */
   private nextWake = 0
-  private waiter: { resolve(): void; reject(error: Error): void } | undefined
+  /** The batch that is under way. */
+  private turn: Promise<unknown> | undefined
   private failure: Error | undefined
-  private onClose = (): void => {}
+  private stopWatch = (): void => {}
 
   private constructor(
     private readonly scheduler: Scheduler,
     private readonly options: SupervisorOptions,
   ) {
-    this.child = this.spawn()
+    const { executable, seed, spinLimitMs = SPIN_LIMIT_MS, traceFile, journal } = options
+    const argv = [`${seed}`, `${spinLimitMs}`, ...(traceFile === undefined ? [] : [traceFile])]
+    this.timeline = new Timeline(executable, argv, traceFile === undefined ? journal : undefined)
   }
 
   /**
@@ -149,20 +148,48 @@ export class Supervisor implements Companion {
    */
   static async start(scheduler: Scheduler, options: SupervisorOptions): Promise<Supervisor> {
     const supervisor = new Supervisor(scheduler, options)
-    await supervisor.run(0)
+    await supervisor.run(0).catch(async (error: unknown) => {
+      await supervisor.close()
+      throw error
+    })
     scheduler.companion = supervisor
     return supervisor
   }
 
-  /** Converts a path in the sandbox to a path under which this process can reach the file. It changes at a dead end. */
+  /**
+   * Converts a path in the sandbox to a path under which this process can reach the file. It changes at a dead end. In a run
+   * with a journal, only the functions of `changeFiles` and `readFiles` may call it.
+   */
   toHostPath(path: string): string {
-    return `/proc/${this.child.pid}/root${SANDBOX}${path}`
+    return `/proc/${this.timeline.pid}/root${SANDBOX}${path}`
   }
 
-  /** Runs a change of the sandbox's files now, and again for each new supervisor. It must call `toHostPath` itself. */
-  changeFiles(change: FileChange): void {
-    change()
-    this.journal.add(change)
+  /**
+   * Changes the sandbox's files before the commands that are queued, and again for each new supervisor.
+   * @param name must tell this change from any other that a run could make at this point
+   * @param change must call `toHostPath` itself
+   */
+  changeFiles(name: string, change: () => void): void {
+    this.timeline.changeFiles(name, change)
+  }
+
+  /**
+   * Reads the sandbox's files, or takes what an earlier run has read here. `use` gets the result at the present virtual time,
+   * and usually at once. `name` and `read` are as for `changeFiles`.
+   */
+  async readFiles<T>(name: string, read: () => T, use: (value: T) => void): Promise<void> {
+    const later = this.timeline.readFiles(name, read, use)
+    if (later !== undefined) await this.scheduler.standStill(later)
+  }
+
+  /** Tells that the cluster is set up, so that later runs can start from here. */
+  markReady(): void {
+    this.timeline.markReady()
+  }
+
+  /** Takes a snapshot for later runs with the same journal. Returns why the present state cannot be saved, or undefined. */
+  save(): Promise<string | undefined> {
+    return this.timeline.save()
   }
 
   /** Shows a file or folder of the host to the process trees. */
@@ -222,17 +249,22 @@ export class Supervisor implements Companion {
     return ns > this.time && hasWork ? this.run(ns) : undefined
   }
 
-  /** Stops all process trees for good, so that a debugger can attach to them. Returns the nodes that have had a process tree. */
+  /**
+   * Stops all process trees, so that a debugger can attach to them. If the run goes on, it does so with other processes.
+   * Returns the nodes that have had a process tree.
+   */
   async release(): Promise<readonly StoppedNode[]> {
-    this.scheduler.companion = undefined
-    this.send('release', {})
-    await this.run(0)
-    const hostPids = mapHostPids(this.child.pid)
+    if (this.options.journal !== undefined) await this.save()
+    const commands = Buffer.concat([...this.commands, ...encodeMessage('release', {})])
+    const released = (await this.timeline.runAside(commands)).flatMap(({ name, values }) =>
+      name === 'released' ? [values as EventFields<'released'>] : [],
+    )
+    const hostPids = mapHostPids(this.timeline.pid)
     const folders = new Map([...this.owners.values()].map(({ name, folder }) => [name, folder]))
     return [...folders].map(([name, folder]) => ({
       name,
       folder: this.toHostPath(folder),
-      pids: this.released
+      pids: released
         .filter(({ tree }) => this.owners.get(tree)?.name === name)
         .toSorted((a, b) => a.pid - b.pid)
         .flatMap(({ pid }) => hostPids.get(pid) ?? []),
@@ -241,25 +273,25 @@ export class Supervisor implements Companion {
 
   /** From now on, a turn that takes long fails with `reason`. Otherwise an interrupt would wait for a thread that spins. */
   limitTurns(reason: Error): void {
-    let last = this.waiter
+    let last = this.turn
     const timer = setInterval(() => {
-      if (last !== undefined && last === this.waiter) {
+      if (last !== undefined && last === this.turn) {
         this.failure ??= reason
-        this.child.kill()
+        void this.timeline.close()
       }
-      last = this.waiter
+      last = this.turn
     }, PATIENCE_MS).unref()
-    this.onClose = () => clearInterval(timer)
+    this.stopWatch = () => clearInterval(timer)
   }
 
-  /** Kills all process trees and removes the sandbox. Returns what the supervisor has printed, which is nothing if all is well. */
-  async close(): Promise<string> {
+  /**
+   * Kills all process trees and removes the sandbox, unless the journal keeps them. Returns what the supervisor has printed,
+   * which is nothing if all is well.
+   */
+  close(): Promise<string> {
     this.scheduler.companion = undefined
-    // A supervisor that is in the middle of a run does not read its input.
-    if (this.waiter === undefined) this.child.endInput()
-    else this.child.kill()
-    await this.child.closed
-    return this.child.errors
+    this.stopWatch()
+    return this.timeline.close()
   }
 
   /** Queues a command. It goes out with the next `run`. */
@@ -277,56 +309,22 @@ export class Supervisor implements Companion {
 
   private async run(limit: number): Promise<void> {
     if (this.failure !== undefined) throw this.failure
-    this.send('run', { limit })
-    const batch: Batch = { commands: Buffer.concat(this.commands) }
-    this.commands = []
-    this.journal.add(batch)
-    this.child.write(batch.commands)
-    await new Promise<void>((resolve, reject) => {
-      this.waiter = { resolve, reject }
-    })
-    batch.digest = this.digest
-  }
-
-  private spawn(): SupervisorProcess {
-    const { executable, seed, spinLimitMs = SPIN_LIMIT_MS, traceFile } = this.options
-    const argv = [`${seed}`, `${spinLimitMs}`, ...(traceFile === undefined ? [] : [traceFile])]
-    const child = new SupervisorProcess(executable, argv, (message) => this.receive(message))
-    void child.closed.then((why) => {
-      if (child === this.child) this.fail(new EnvironmentError(`the supervisor failed: ${why}`))
-    })
-    return child
-  }
-
-  private fail(error: Error): void {
-    this.failure ??= error
-    this.waiter?.reject(this.failure)
-    this.onClose()
-  }
-
-  /** Replaces a supervisor that is at a dead end with one that has run the same commands, and knows the way out. */
-  private async startAgain(): Promise<void> {
-    const child = this.spawn()
-    this.child = child
-    child.write(Buffer.concat(this.deadEnds))
-    const send = (batches: readonly Batch[]) =>
-      new Promise<readonly string[]>((resolve) => {
-        const digests: string[] = []
-        this.onRepeated = (digest) => digests.push(digest) === batches.length && resolve(digests)
-        child.write(Buffer.concat(batches.map(({ commands }) => commands)))
-      })
-    const unfinished = await this.journal.replay(send)
-    this.onRepeated = undefined
-    if (unfinished !== undefined) return child.write(unfinished.commands)
-    const reason =
-      'a thread spins without a system call, and the run did not repeat exactly up to there'
-    this.fail(new EnvironmentError(reason, 'abandoned'))
+    // This brings the supervisor's clock up to date.
+    this.enqueue([])
+    const turn = this.timeline.runBatch(Buffer.concat(this.commands.splice(0)), limit)
+    this.turn = turn
+    try {
+      for (const message of await turn) this.receive(message)
+    } catch (error) {
+      this.failure ??= error as Error
+      throw this.failure
+    } finally {
+      this.turn = undefined
+    }
   }
 
   private receive({ name, time, values }: Message): void {
-    if (this.onRepeated !== undefined && name !== 'dead_end') {
-      if (name === 'done') this.onRepeated(values.digest as string)
-    } else if (isQuestion(name)) {
+    if (isQuestion(name)) {
       const resolve = this.questions.shift()!
       this.at(time, () => resolve(values as never))
     } else this.handlers[name]?.(values as never, time)
@@ -338,19 +336,12 @@ export class Supervisor implements Companion {
       this.nextWake = nextWake
       this.steps = steps
       this.digest = digest
-      this.waiter!.resolve()
-      this.waiter = undefined
-    },
-    dead_end: (place) => {
-      this.deadEnds.push(...encodeMessage('avoid_dead_end', place))
-      this.startAgain().catch((error: Error) => this.fail(error))
     },
     difference: ({ tree, kind, cause, text }, time) => {
       const node = this.owners.get(tree)?.name ?? 'clients'
       const difference = { node, kind: kind as Difference['kind'], cause, text }
       this.at(time, () => this.options.onDifference?.(difference))
     },
-    released: (process) => this.released.push(process),
     backlog: ({ tree, size }) => {
       this.trees.get(tree)!.backlogBytes = size
     },

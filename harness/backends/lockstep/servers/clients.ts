@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { defined } from '../../../../results/defined.ts'
+import { computeDigest } from '../../../base/digest.ts'
 import { BrokenClient } from '../../../base/errors.ts'
 import type { Clients, OpenClient, Session, SetupRequest } from '../../../plugin/client.ts'
 import type { DataType } from '../../../plugin/data-types.ts'
@@ -53,7 +54,7 @@ export class GuestClients {
     methods: Omit<HostMethods, 'news'>,
   ) {
     const node = layout.nodes.length + layout.helpers.length
-    supervisor.changeFiles(() => {
+    supervisor.changeFiles(`clients ${computeDigest(program.code)}`, () => {
       mkdirSync(supervisor.toHostPath(dirname(PROGRAM)), { recursive: true })
       writeFileSync(supervisor.toHostPath(PROGRAM), program.code)
     })

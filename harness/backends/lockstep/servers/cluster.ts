@@ -5,13 +5,19 @@ import { join } from 'node:path'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
 import { defined } from '../../../../results/defined.ts'
 import { milliseconds, sleep } from '../../../base/clock.ts'
+import { succeeds } from '../../../base/promises.ts'
 import type { ReportedClock } from '../../../plugin/capabilities/clocks.ts'
 import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
 import type { Processes } from '../../../plugin/capabilities/processes.ts'
 import { CLIENTS } from '../../../plugin/capabilities/traffic.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../../cluster.ts'
 import { AssertionLog } from '../../shared/assertions/log.ts'
-import { findSdkFile, hasTemplate, readSdkFile } from '../../shared/assertions/sdk-records.ts'
+import {
+  addSdkFile,
+  findSdkFile,
+  hasTemplate,
+  loadSdkFile,
+} from '../../shared/assertions/sdk-records.ts'
 import { awaitReady } from '../../shared/ready.ts'
 import type { Lockstep } from '../environment.ts'
 import { createSupervisedFaults, type SupervisedFaults } from '../faults.ts'
@@ -62,7 +68,8 @@ class ServerCluster {
       (plan) =>
         new ServerNode(plan, createJail(lockstep.supervisor, plan, jails), {
           ...lockstep,
-          onStart: (jail) => this.readAssertions(plan.peer.name, jail),
+          // If the read fails, so does the next batch.
+          onStart: (jail) => void succeeds(this.readAssertions(plan.peer.name, jail)),
           onLine: (line) => {
             for (const listener of this.listeners) listener(line)
           },
@@ -93,15 +100,18 @@ class ServerCluster {
   }
 
   describeWithAssertions(): RunningCluster {
-    return this.assertions.attach(this.describe(), () => {
-      for (const { name, jail } of this.all) this.readAssertions(name, jail)
+    return this.assertions.attach(this.describe(), async () => {
+      await Promise.all(this.all.map(({ name, jail }) => this.readAssertions(name, jail)))
     })
   }
 
-  private readAssertions(node: string, { root }: Jail): void {
+  private async readAssertions(node: string, { root }: Jail): Promise<void> {
     const { system, hasAssertions } = this.request
-    const file = this.lockstep.supervisor.toHostPath(root + findSdkFile(system))
-    if (hasAssertions || hasTemplate(system)) readSdkFile(this.assertions, node, file)
+    const { supervisor } = this.lockstep
+    if (!hasAssertions && !hasTemplate(system)) return
+    const file = root + findSdkFile(system)
+    const load = () => loadSdkFile(supervisor.toHostPath(file))
+    await supervisor.readFiles(file, load, (loaded) => addSdkFile(this.assertions, node, loaded))
   }
 
   private describe(): RunningCluster {
@@ -138,6 +148,7 @@ class ServerCluster {
       primaries: () => clients.rpc.call('primaries', undefined).catch(() => []),
       awaitReady: (deadlineMs, signal) => this.awaitReady(deadlineMs, signal),
       watchNodes: (observe) => {
+        supervisor.markReady()
         this.observe = observe
         return { stop: () => (this.observe = undefined) }
       },
@@ -191,7 +202,7 @@ class ServerCluster {
         node.wipe()
         this.faults.disks?.writeBack([node.name])
       }),
-      isWiped: async (name) => pick(name).isWiped(),
+      isWiped: (name) => pick(name).isWiped(),
     }
   }
 

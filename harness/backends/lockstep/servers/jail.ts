@@ -62,7 +62,7 @@ const locateRoot = (index: number): string => `/schism/jails/${index}/root`
 
 /** The calls are synchronous, because virtual time would pass while a thread pool works. */
 export const emptyFolder = (supervisor: Supervisor, path: string): void =>
-  supervisor.changeFiles(() => {
+  supervisor.changeFiles(`empty ${path}`, () => {
     const folder = supervisor.toHostPath(path)
     for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true })
   })
@@ -224,7 +224,7 @@ export const createJail = (
 
   const data = findData(plan)
   const mounts = planMounts(plan, node, data)
-  supervisor.changeFiles(() => {
+  supervisor.changeFiles(`create ${JSON.stringify(mounts)}`, () => {
     for (const mount of mounts) createSource(supervisor.toHostPath(mount.path), mount)
   })
   const attach = (some: readonly Mount[]): void => {

@@ -132,8 +132,13 @@ export class ServerNode implements StartingNode {
     emptyFolder(this.context.supervisor, this.requireDataFolder())
   }
 
-  isWiped(): boolean {
-    return readdirSync(this.context.supervisor.toHostPath(this.requireDataFolder())).length === 0
+  async isWiped(): Promise<boolean> {
+    const { supervisor } = this.context
+    const folder = this.requireDataFolder()
+    let isEmpty = false
+    const countNames = () => readdirSync(supervisor.toHostPath(folder)).length
+    await supervisor.readFiles(`count ${folder}`, countNames, (count) => (isEmpty = count === 0))
+    return isEmpty
   }
 
   /** Runs a command in the node's jail, and returns its output. @throws EnvironmentError if it fails, or the node is down */

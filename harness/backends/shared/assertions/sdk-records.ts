@@ -2,7 +2,7 @@
  * Reads the records that Antithesis' SDKs write to the file in `ANTITHESIS_SDK_LOCAL_OUTPUT`: one JSON object per line. Most
  * SDKs empty that file when they start, so backends read it before each restart, and at the end of the run.
  */
-import { closeSync, existsSync, readSync } from 'node:fs'
+import { closeSync, existsSync, fstatSync, readSync } from 'node:fs'
 import { z } from 'zod'
 import { defined } from '../../../../results/defined.ts'
 import { openRegularFile } from '../../../../results/regular-file.ts'
@@ -31,6 +31,7 @@ export const EMPTY_SDK_FILE = { to: SDK_FILE, text: '', mode: 0o666, uid: 0, gid
 const MAX_FILE_BYTES = 2 ** 28
 /** Of a longer line, only the beginning is kept. */
 const MAX_LINE_BYTES = 2 ** 22
+const PIECE_BYTES = 2 ** 16
 const NEWLINE = 10
 
 const assertRecord = z.object({
@@ -119,23 +120,40 @@ const parseJson = (text: string): unknown => {
   }
 }
 
-/** Reads a node's file, if it exists. Never throws. It is synchronous, because virtual time would pass while a thread pool works. */
-export const readSdkFile = (log: AssertionLog, node: string, path: string): void => {
-  if (!existsSync(path)) return
+/**
+ * Returns the bytes of a node's file, which are none if it is missing, or why it cannot be read. Of a file that is too large,
+ * it returns enough for `addSdkFile` to notice. It is synchronous, because virtual time would pass while a thread pool works.
+ */
+export const loadSdkFile = (path: string): Buffer | string => {
+  if (!existsSync(path)) return Buffer.alloc(0)
   let descriptor: number | undefined
   try {
     descriptor = openRegularFile(path)
-    const records = new SdkRecords(log, node)
-    const piece = Buffer.allocUnsafe(2 ** 16)
-    for (let size = readSync(descriptor, piece); size > 0; size = readSync(descriptor, piece))
-      records.add(piece.subarray(0, size))
-    records.endLine()
+    const bytes = Buffer.allocUnsafe(Math.min(fstatSync(descriptor).size, MAX_FILE_BYTES + 1))
+    return bytes.subarray(0, readSync(descriptor, bytes))
   } catch (error) {
-    log.noteUnread(node, messageOf(error))
+    return messageOf(error)
   } finally {
     if (descriptor !== undefined) closeSync(descriptor)
   }
 }
+
+/** Adds the records in a result of `loadSdkFile`. Never throws. */
+export const addSdkFile = (log: AssertionLog, node: string, loaded: Buffer | string): void => {
+  if (typeof loaded === 'string') return void log.noteUnread(node, loaded)
+  const records = new SdkRecords(log, node)
+  try {
+    for (let at = 0; at < loaded.length; at += PIECE_BYTES)
+      records.add(loaded.subarray(at, at + PIECE_BYTES))
+    records.endLine()
+  } catch (error) {
+    log.noteUnread(node, messageOf(error))
+  }
+}
+
+/** Reads a node's file, if it exists. Never throws. */
+export const readSdkFile = (log: AssertionLog, node: string, path: string): void =>
+  addSdkFile(log, node, loadSdkFile(path))
 
 /** Gives each node the file and the variable, unless its root is read-only or the user has set the variable. */
 export const withSdkOutput = (request: ClusterRequest): ClusterRequest =>

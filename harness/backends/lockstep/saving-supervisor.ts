@@ -1,0 +1,73 @@
+/** A process of the supervisor, with the snapshots that it holds (`supervisor/snapshot/`). */
+import { findSnapshotBudget, type Step } from './journal.ts'
+import { type EventFields, encodeMessage } from './protocol.ts'
+import { SupervisorProcess } from './supervisor-process.ts'
+
+const MAX_SNAPSHOTS = 12
+
+export class SavingSupervisor extends SupervisorProcess {
+  /** The memory that its snapshots take. */
+  bytes = 0
+  /** The IDs of the snapshots, the most recently used last. */
+  private readonly ids = new Map<Step, number>()
+  private lastId = 0
+
+  /** @param deadEnds the commands that it gets first, as in `Step` */
+  constructor(
+    executable: string,
+    argv: readonly string[],
+    readonly deadEnds: string,
+  ) {
+    super(executable, argv)
+    if (deadEnds !== '') this.write(Buffer.from(deadEnds))
+  }
+
+  get hasSnapshots(): boolean {
+    return this.ids.size > 0
+  }
+
+  /** Whether a snapshot may be to blame if it fails. */
+  get hasTriedSnapshots(): boolean {
+    return this.lastId > 0
+  }
+
+  /** The usual size of a snapshot in bytes, or 0 if there is none. */
+  get snapshotBytes(): number {
+    return this.bytes / Math.max(1, this.ids.size)
+  }
+
+  has(step: Step): boolean {
+    return this.ids.has(step)
+  }
+
+  /** Saves the present state, which is that of `step`. Returns why it cannot be saved, or undefined. */
+  async save(step: Step): Promise<string | undefined> {
+    const problem = await this.command('snapshot', ++this.lastId)
+    if (problem !== undefined) return problem
+    this.ids.set(step, this.lastId)
+    // The oldest one serves every run.
+    const oldest = Math.min(...this.ids.values())
+    for (const [unused, id] of this.ids) {
+      if (this.ids.size <= MAX_SNAPSHOTS && this.bytes <= findSnapshotBudget()) break
+      if (id === oldest || unused === step) continue
+      this.ids.delete(unused)
+      await this.command('forget', id)
+    }
+    return undefined
+  }
+
+  /** Returns why the supervisor cannot go back to any of its snapshots, or undefined. */
+  restore(step: Step): Promise<string | undefined> {
+    const id = this.ids.get(step)!
+    this.ids.delete(step)
+    this.ids.set(step, id)
+    return this.command('restore', id)
+  }
+
+  private async command(name: 'snapshot' | 'restore' | 'forget', id: number) {
+    const [reply] = await this.exchange(encodeMessage(name, { id }))
+    const { problem, bytes } = reply![0]!.values as EventFields<'snapshots'>
+    this.bytes = bytes
+    return problem || undefined
+  }
+}

@@ -1,0 +1,25 @@
+/** What backends keep from one run of a search for the next, such as snapshots. */
+
+export interface Kept {
+  /** Whether the last run has failed because of what was kept. It must then run again without. */
+  hasMisled: boolean
+  close(): Promise<void>
+}
+
+export class BackendMemory {
+  private readonly kept = new Map<new () => Kept, Kept>()
+
+  /** Returns the one instance of a class. */
+  keep<T extends Kept>(Class: new () => T): T {
+    if (!this.kept.has(Class)) this.kept.set(Class, new Class())
+    return this.kept.get(Class) as T
+  }
+
+  get hasMisled(): boolean {
+    return [...this.kept.values()].some(({ hasMisled }) => hasMisled)
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.kept.values()].map((kept) => kept.close()))
+  }
+}
