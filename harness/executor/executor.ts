@@ -58,6 +58,8 @@ export interface Job {
   readonly command?: string
   /** Marks a run of a search: the result includes `activity`, containers are reused where that is safe, and runs on virtual time share their beginning. */
   readonly isSearch?: boolean
+  /** Under the supervisor: the run uses no snapshot of an earlier run, and leaves none. */
+  readonly startsAnew?: boolean
   /** Replaces the executor's limits for the checkers. */
   readonly limits?: Partial<CheckLimits>
   /** Runs the user's files as they are at this commit. Jobs for two commits must not overlap. */

@@ -103,7 +103,7 @@ export class Search {
     const isSlow = !backends[run.backend].isInMemory && !isSystematic
     const name = `seed ${run.seed}`
     if (isSlow) printLine(`${name}: ${describeRun(run)}`)
-    const job = { ...makeSearchJob(run), isPlanned: true }
+    const job = { ...makeSearchJob(run), isPlanned: true, startsAnew: true }
     const result = await (isSystematic ? this.executeBranch(job) : executor.run(job, signal))
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
@@ -129,7 +129,7 @@ export class Search {
   /** A branch continues from a snapshot, and keeps no files. Any other result than a valid one counts only if a run from the start has it too. */
   private async executeBranch(job: Job): Promise<RunResult> {
     const { executor, signal } = this.options
-    const result = await executor.run({ ...job, keep: 'never', isRecorded: true }, signal)
+    const result = await executor.run({ ...job, keep: 'never', isRecorded: true, startsAnew: false }, signal)
     if (!['violation', 'error'].includes(result.verdict.outcome)) return result
     const { recording } = result
     return { ...(await executor.run(job, signal)), ...(recording && { recording }) }

@@ -37,7 +37,7 @@ const MAX_REPAIRS = 4
 /** What is added to the rank of a run. A rank of 0 is for the first fault at the first call of its kind. */
 const PENALTY = {
   /** A run without a new fault comes before the runs that follow from it. */
-  probe: -0.5,
+  probe: -0.15,
   /** The point also exists without any call. */
   background: 1.1,
   /** Only the busy sample shows the point, and its runs cost more. */
@@ -87,11 +87,11 @@ export class Explorer {
     const { sample, agenda, rank } = this.options
     const idle: Script = { calls: [], after: [], episodes: [], fromS: 0 }
     agenda.add({
-      rank: rank + 2 * PENALTY.probe,
+      rank: rank - 1,
       plan: () => sample,
       learn: ({ recording }) => recording && this.learnSample(recording),
     })
-    this.addProbe({ script: idle, rank: PENALTY.probe, untilS: WATCH_S.usual })
+    this.addProbe({ script: idle, rank: -0.5, untilS: WATCH_S.usual })
   }
 
   private learnSample(recording: Recording): void {
