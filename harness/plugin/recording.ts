@@ -60,7 +60,7 @@ export interface FaultPoint<P extends Json = Json> {
   /** What happens there, if the search tries several things at one place: `lost`, `delayed`. */
   readonly way?: string
   /** The search tries points with a lower rank first. 0 is for the likeliest, and 2 for those that seldom find a bug. */
-  readonly rank: 0 | 1 | 2
+  readonly rank: number
   /** The start and the length of the episode, s. The search extends the run if the episode ends after `untilS`. */
   readonly at: number
   readonly for: number

@@ -27,6 +27,13 @@ const LEAD_S = 2
 /** A poll is another request when it finds work. But answers also vary for no reason, so only a few of them count. */
 const MAX_ANSWERS = 3
 
+/**
+ * The last requests on a link come first, because a call has done little before its first ones. So the links also take turns, and
+ * the one request to a payment provider does not wait for forty to a database.
+ */
+const RANK_PER_REQUEST = 0.02
+const MAX_RANK_OF_ORDER = 0.5
+
 const end = z.string().min(1).exactOptional()
 
 export const requestFields = {
@@ -105,13 +112,16 @@ export const listDistinctRequests = (
     one.type === 'request' && one.at > fromS && one.at < untilS ? [one] : [],
   )
   const seen = new Map<string, Set<string>>()
+  /** For each link, how many distinct requests it has. */
+  const totals = new Map<string, number>()
   return requests.flatMap((request, index) => {
     const [from, to] = [request.from, request.to].map((name) => groups.get(name) ?? name) as [
       string,
       string,
     ]
     const answer = answers.get(request.number)
-    const kind = `${from} to ${to}: ${request.words}`
+    const link = `${from} to ${to}`
+    const kind = `${link}: ${request.words}`
     const place = `${kind} -> ${answer?.words ?? ''}`
     const places = seen.get(kind) ?? new Set()
     const actsAt = part === 'request' ? request.at : (answer?.at ?? Infinity)
@@ -119,6 +129,8 @@ export const listDistinctRequests = (
     if (places.has(place) || places.size === MAX_ANSWERS || actsAt >= Math.min(untilS, at + WAIT_S))
       return []
     seen.set(kind, places.add(place))
+    const number = (totals.get(link) ?? 0) + 1
+    totals.set(link, number)
     const [senders, receivers] = [listEnds(from, members), listEnds(to, members)]
     const counts = (other: typeof request): boolean =>
       other.at > at &&
@@ -131,7 +143,7 @@ export const listDistinctRequests = (
       unit: 'kind of request',
       place,
       way,
-      rank,
+      rank: rank + Math.min(MAX_RANK_OF_ORDER, RANK_PER_REQUEST * (totals.get(link)! - number)),
       at,
       for: lengthS === 0 ? actsAt - at : Math.ceil(1e4 * (actsAt - at + lengthS)) / 1e4,
       plan,

@@ -135,7 +135,7 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
 
 /** Whether more answers could change an invariant's verdict. */
 const needsAnswer = (
-  [name, { settling }]: readonly [string, Invariant],
+  [name, { settling, actions: judged = [] }]: readonly [string, Invariant],
   { actions, answers: all }: Journal,
   waitedMs: number,
   settleMs: number,
@@ -148,11 +148,10 @@ const needsAnswer = (
     if (settling.isDecided?.(last, actions)) return false
     const heldMs = measureHeldMs(answers, (one) => settling.holds(one, actions))
     const watchedMs = (last.invoke.time - answers[0]!.invoke.time) / 1e6
+    // Only a call that was made can take effect again.
+    const mayBreakLate = settling.isDecided !== undefined && actions.some(({ invoke }) => judged.includes(invoke.f))
     if (heldMs !== undefined)
-      return (
-        heldMs < Math.min(STABLE_MS, settleMs) ||
-        (settling.isDecided !== undefined && watchedMs < settleMs)
-      )
+      return heldMs < Math.min(STABLE_MS, settleMs) || (mayBreakLate && watchedMs < settleMs)
     const { progress = (value) => value } = settling
     return measureUnchangedMs(answers, (value) => progress(value, actions)) < settleMs
   } catch (error) {

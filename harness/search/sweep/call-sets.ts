@@ -6,6 +6,8 @@
 import type { RecordedOperation } from '../../plugin/recording.ts'
 import { findSetupCalls } from '../minimize/reductions.ts'
 import {
+  findBorrowedFields,
+  type SampledCall,
   isRepeat,
   listLeaves,
   listOrigins,
@@ -15,7 +17,7 @@ import {
   scoreRelation,
 } from './relations.ts'
 
-type Call = RecordedOperation
+type Call = SampledCall
 
 export interface CallSet {
   readonly before: readonly Call[]
@@ -42,15 +44,18 @@ const groupByF = (calls: readonly Call[]): readonly (readonly Call[])[] =>
   [...new Set(calls.map(({ f }) => f))].map((name) => calls.filter(({ f }) => f === name))
 
 export class Sample {
+  private readonly calls: readonly Call[]
   private readonly setUp: readonly Call[]
   /** The `f` of each write that the workload repeats. */
   private readonly retried: ReadonlySet<string>
 
   /** @param safe the `f` of each call without side effects */
   constructor(
-    readonly calls: readonly Call[],
+    recorded: readonly RecordedOperation[],
     private readonly safe: readonly string[],
   ) {
+    const calls = findBorrowedFields(recorded)
+    this.calls = calls
     this.setUp = calls.length === 0 ? [] : (findSetupCalls(calls) as readonly Call[])
     // Equal small numbers are a coincidence, but an equal ID is not.
     const repeats = calls.filter(
@@ -177,7 +182,7 @@ const listFeatures = ({ before, call, rivals }: CallSet): Map<string, number> =>
  * has them already.
  * @param seen the calls of a run of this set
  */
-export const rebindResults = (set: CallSet, seen: readonly Call[]): CallSet | undefined => {
+export const rebindResults = (set: CallSet, seen: readonly RecordedOperation[]): CallSet | undefined => {
   const earlier = [...set.before, set.call]
   const all = [...earlier, ...set.rivals.map(({ call }) => call), ...set.after]
   for (const [place, origin] of earlier.entries()) {

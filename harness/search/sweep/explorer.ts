@@ -140,7 +140,7 @@ export class Explorer {
       const isBackground = this.background.has(point.place)
       const rank = Math.max(0, probe.rank) + (isBackground ? PENALTY.background : 0)
       this.addBranch(script, point, rank)
-      if (set && point.isHold) this.addPairs(set, point, rank)
+      if (set && point.isHold) this.addPairs(set, point, rank, isBackground)
     }
   }
 
@@ -181,11 +181,11 @@ export class Explorer {
   }
 
   /** Adds the runs in which a rival call runs while the call of a set stands at this point. */
-  private addPairs(set: CallSet, point: Point, rank: number): void {
+  private addPairs(set: CallSet, point: Point, rank: number, isBackground: boolean): void {
     const script = toScript(set)
     const { at, actsAt = at } = point
     for (const { call: rival, isRelated } of set.rivals)
-      for (const isLong of [false, true]) {
+      for (const isLong of isRelated ? [false, true] : [false]) {
         const holdS = isLong ? HOLD_S.long : HOLD_S.brief + 2 * (rival.endS - rival.at)
         const startS = roundToTenthMs(actsAt + (isLong ? holdS - LATE_RIVAL_S : 0.005))
         const pair = {
@@ -197,9 +197,10 @@ export class Explorer {
           (isRelated ? 0 : PENALTY.unrelatedRival) +
           (this.sample!.isRead(rival) ? PENALTY.readingRival : 0) +
           (isLong ? PENALTY.longHold : 0)
-        const place = [set.call.f, rival.f, point.fault, point.place, isLong].join('\n')
-        const goal = { unit: 'order of two calls', place, way: `${set.call.f} and ${rival.f}` }
-        this.addGoal(goal, pair, rank + PENALTY.pair + penalty)
+        const first = isBackground ? 'background work' : set.call.f
+        const place = [first, rival.f, point.fault, point.place, isLong].join('\n')
+        const goal = { unit: 'order of two calls', place, way: `${first} and ${rival.f}` }
+        this.addGoal(goal, pair, rank + (point.rank % 1) + PENALTY.pair + penalty)
       }
   }
 

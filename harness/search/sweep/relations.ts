@@ -44,14 +44,47 @@ export const listTraits = (value: Json, field = ''): readonly string[] => {
 export const isRepeat = (one: PlannedCall, other: PlannedCall): boolean =>
   one.f === other.f && one.key === other.key && isDeepStrictEqual(one.value, other.value)
 
-/** The numbers and texts of a later call that an earlier call has returned, without having been given them. */
-export const listOrigins = (earlier: RecordedOperation, later: PlannedCall): readonly Leaf[] => {
-  if (earlier.f === later.f || earlier.outcome !== 'ok') return []
-  const given = listLeaves(earlier.value).map(({ value }) => value)
-  const wanted = listLeaves(later.value).map(({ value }) => value)
-  return listLeaves(earlier.result).filter(
-    ({ value }) => wanted.includes(value) && !given.includes(value),
+/** A call of the sample. */
+export interface SampledCall extends RecordedOperation {
+  /** The paths in its value at which calls of its `f` pass on what earlier calls have returned. */
+  readonly borrowed: readonly string[]
+}
+
+/** What a call has returned without having been given it. */
+const listNewLeaves = ({ outcome, value, result }: RecordedOperation): readonly Leaf[] => {
+  const given = listLeaves(value).map((leaf) => leaf.value)
+  return outcome === 'ok' ? listLeaves(result).filter((leaf) => !given.includes(leaf.value)) : []
+}
+
+/** A few small numbers are equal by chance. So a field passes results on only if it does so nearly always, with several values. */
+const BORROWING = { share: 0.9, values: 3 }
+
+export const findBorrowedFields = (calls: readonly RecordedOperation[]): readonly SampledCall[] => {
+  const returned = calls.map((call) => new Set(listNewLeaves(call).map(({ value }) => value)))
+  const uses = calls.flatMap(({ f, value, at }) =>
+    listLeaves(value).map((leaf) => ({
+      ...leaf,
+      f,
+      isReturned: calls.some((other, place) => other.f !== f && other.endS <= at && returned[place]!.has(leaf.value)),
+    })),
   )
+  const isBorrowed = (f: string, path: string): boolean => {
+    const all = uses.filter((use) => use.f === f && use.path === path)
+    const values = all.flatMap(({ isReturned, value }) => (isReturned ? [value] : []))
+    const isVaried = typeof values[0] === 'string' || new Set(values).size >= Math.min(BORROWING.values, all.length)
+    return isVaried && values.length >= BORROWING.share * all.length
+  }
+  return calls.map((call) => ({
+    ...call,
+    borrowed: listLeaves(call.value).flatMap(({ path }) => (isBorrowed(call.f, path) ? [path] : [])),
+  }))
+}
+
+/** The numbers and texts of a later call that an earlier call has returned. */
+export const listOrigins = (earlier: SampledCall, later: SampledCall): readonly Leaf[] => {
+  if (earlier.f === later.f || later.borrowed.length === 0) return []
+  const wanted = listLeaves(later.value).filter(({ path }) => later.borrowed.includes(path))
+  return listNewLeaves(earlier).filter(({ value }) => wanted.some((leaf) => leaf.value === value))
 }
 
 /** From this score on, two calls probably touch the same thing. */
@@ -61,7 +94,7 @@ export const RELATED = 1
  * Scores how likely two calls touch the same thing: 0 if nothing says so. Calls with keys do if their keys are equal. Equal values
  * add to the score, most of all in fields with the same name.
  */
-export const scoreRelation = (one: RecordedOperation, other: RecordedOperation): number => {
+export const scoreRelation = (one: SampledCall, other: SampledCall): number => {
   if (one.key !== other.key && one.key !== undefined && other.key !== undefined) return 0
   const [ours, theirs] = [listLeaves(one.value), listLeaves(other.value)]
   const scores = ours.map(({ field, value }): number => {
