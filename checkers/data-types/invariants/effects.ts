@@ -124,8 +124,10 @@ export const createExactlyOnceChecker = (context: InvariantContext, keyed: Keyed
         const verdict = createSetChecker({})(rewriteHistory([...adds, read]), limits)
         const stats = { acknowledged: calls.filter(isAcknowledged).length, effects: effects.length }
         if (verdict.valid === 'unknown') return { ...verdict, stats }
-        if (verdict.valid)
-          return makeVerdict([], [explainShortWatch(final.answers, context)], stats, undefined)
+        if (verdict.valid) {
+          const reasons = calls.length === 0 ? [] : [explainShortWatch(final.answers, context)]
+          return makeVerdict([], reasons, stats, undefined)
+        }
         const { reason } = final.measure((answer) => listMissingEffects(answer, calls, keyed))
         const anomalies = verdict.anomalies
           .filter(({ type }) => type !== 'lost' || reason === undefined)

@@ -44,6 +44,8 @@ const PENALTY = {
   load: 0.6,
   /** Another configuration has the point too. */
   repeated: 1.2,
+  /** A read that fails seldom does harm. */
+  read: 0.9,
   secondFault: 1.3,
   pair: 0.2,
   unrelatedRival: 1.5,
@@ -139,7 +141,8 @@ export class Explorer {
     for (const point of points) {
       const isBackground = this.background.has(point.place)
       const rank = Math.max(0, probe.rank) + (isBackground ? PENALTY.background : 0)
-      this.addBranch(script, point, rank)
+      const isInRead = set !== undefined && !isBackground && this.sample!.isRead(set.call)
+      this.addBranch(script, point, rank + (isInRead ? PENALTY.read : 0))
       if (set && point.isHold) this.addPairs(set, point, rank, isBackground)
     }
   }
