@@ -6,9 +6,21 @@ import type { FaultPoint } from '../../plugin/recording.ts'
 /** What a run covers, if its fault takes effect. */
 export type Goal = Pick<FaultPoint, 'unit' | 'place' | 'way'>
 
+/** Tasks of one kind, such as the single faults of one set of calls. Each of them puts the others back, by its length. */
+export class Lane {
+  spentS = 0
+}
+
+/** What a second of virtual time adds to the ranks in a lane. So all lanes get a share, and long runs do not crowd out short ones. */
+const RANK_PER_SECOND = 0.004
+
+const rankOf = (task: Task | undefined): number =>
+  task === undefined ? Infinity : task.rank + RANK_PER_SECOND * (task.lane?.spentS ?? 0)
+
 export interface Task {
   /** Tasks with a lower rank come first, and of equal ones the oldest. */
   readonly rank: number
+  readonly lane?: Lane
   readonly goal?: Goal
   plan(): RunRecord
   learn(result: RunResult): void
@@ -42,7 +54,7 @@ export class Agenda {
 
   /** The rank of the next task; infinite if there is none. */
   get rank(): number {
-    return this.findFirst()?.[1].rank ?? Infinity
+    return rankOf(this.findFirst()?.[1])
   }
 
   take(): Task | undefined {
@@ -77,7 +89,7 @@ export class Agenda {
   private findFirst(): readonly [string, Task] | undefined {
     let first: readonly [string, Task] | undefined
     for (const entry of this.waiting)
-      if (entry[1].rank < (first?.[1].rank ?? Infinity)) first = entry
+      if (rankOf(entry[1]) < rankOf(first?.[1])) first = entry
     return first
   }
 }

@@ -163,7 +163,7 @@ const listFeatures = ({ before, call, rivals }: CallSet): Map<string, number> =>
     ['', 0],
     ...listTraits(value).map((trait) => [`with ${trait}`, 0.1] as const),
     ...close.map((rival) => [`against ${rival}`, 0.1] as const),
-    [`after ${last}`, 0.2],
+    [`after ${last}`, 0.1],
     // A system may treat keys differently, as shards do.
     [`of ${key}`, 0.4],
     ...close.map((rival) => [`of ${key} against ${rival}`, 0.4] as const),

@@ -20,7 +20,7 @@ import type { Topology } from '../../plugin/topology.ts'
 import { planRun } from '../../run/plan.ts'
 import { isBefore } from '../../run/schedule/times.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
-import { type Agenda, type Goal, nameGoal } from './agenda.ts'
+import { type Agenda, type Goal, Lane, nameGoal } from './agenda.ts'
 import { type CallSet, rebindResults, Sample } from './call-sets.ts'
 import { findEndOfFaults, type Script, toPlannedCall, toSchedule, toScript } from './script.ts'
 
@@ -47,7 +47,6 @@ const PENALTY = {
   /** A read that fails seldom does harm. */
   read: 0.9,
   secondFault: 1.3,
-  pair: 0.2,
   unrelatedRival: 1.5,
   readingRival: 0.8,
   longHold: 1,
@@ -80,6 +79,7 @@ export class Explorer {
   /** The places that a run without calls has, and those that any run has had. */
   private readonly background = new Set<string>()
   private readonly known = new Set<string>()
+  private readonly lanes = new Map<string, Lane>()
   /** The goals that this configuration has had first. */
   private readonly own = new Set<string>()
 
@@ -203,7 +203,7 @@ export class Explorer {
         const first = isBackground ? 'background work' : set.call.f
         const place = [first, rival.f, point.fault, point.place, isLong].join('\n')
         const goal = { unit: 'order of two calls', place, way: `${first} and ${rival.f}` }
-        this.addGoal(goal, pair, rank + (point.rank % 1) + PENALTY.pair + penalty)
+        this.addGoal(goal, pair, rank + findRankOfPlace(point) + penalty)
       }
   }
 
@@ -214,14 +214,19 @@ export class Explorer {
     learn?: (seen: Recording) => void,
   ): void {
     const { agenda, sample } = this.options
+    const kind = [script.calls.map(({ f }) => f), script.calls[0]?.key, script.episodes.length].join()
+    const lane = this.lanes.get(kind) ?? new Lane()
+    this.lanes.set(kind, lane)
     const name = nameGoal(goal)
     if (!agenda.has(goal)) this.own.add(name)
     agenda.add(
       {
         rank: this.options.rank + rank + (this.own.has(name) ? 0 : PENALTY.repeated),
+        lane,
         goal,
         plan: () => this.planRun(script, findEndOfFaults(script)),
         learn: (result) => {
+          lane.spentS += Math.max(1, result.recording?.events.at(-1)?.at ?? 0)
           if (!hasTested(result, script)) return
           agenda.cover(goal)
           if (result.recording && result.verdict.outcome === 'valid') learn?.(result.recording)
@@ -246,6 +251,9 @@ export class Explorer {
     return planRun({ ...sample, ...toSchedule(script, endS), lenientFaults: true }, catalog)
   }
 }
+
+/** The whole part of a rank is for the way to fail, and the rest is for the place. */
+const findRankOfPlace = ({ rank }: Point): number => rank % 1
 
 const toEpisode = ({ at, for: length, fault, plan }: Point): PlannedEpisode => ({
   at,
