@@ -6,14 +6,23 @@
  * Limitations: the kernel writes back dirty pages after about 30 s, so older data may survive. In containers, a page is kept or
  * lost as a whole, never torn. Synced data always survives, as on a disk that honours fsync.
  */
-import { planTargets } from '../harness/index.ts'
+import { z } from 'zod'
+import { planTargets, targets } from '../harness/index.ts'
+import { listPointsAtRest } from './shared/crash-points.ts'
+import { crashState, describeLoss, refuseStrangers } from './shared/crash-states.ts'
 import { checkDisksHealed } from './shared/disks.ts'
-import { checkProcessesGone, defineNodeFault, startNodes, targetsOnly } from './shared/nodes.ts'
+import { checkProcessesGone, defineNodeFault, startNodes } from './shared/nodes.ts'
 
 export default defineNodeFault({
   summary: 'simulates a power failure: kills nodes and discards data that was not synced to disk',
-  schema: targetsOnly,
+  schema: z.strictObject({
+    targets,
+    /** The unsynced changes that survive on each node. Default: chance decides. */
+    keeps: crashState.exactOptional(),
+  }),
   needs: ['processes', 'volume'],
+  needsFor: ({ keeps }) => (keeps === undefined ? [] : ['breakpoint']),
+  refuses: refuseStrangers,
   harm: 'tears-data',
   acts: 'node',
   weight: 4,
@@ -22,9 +31,10 @@ export default defineNodeFault({
   plan: (topology, random, nth) => ({
     targets: nth === 0 ? 'all' : planTargets(topology, random, nth, 'all'),
   }),
-  async inject(cluster, nodes) {
+  listPoints: listPointsAtRest,
+  async inject(cluster, nodes, { keeps }) {
     await cluster.processes.kill(nodes)
-    const losses = await cluster.disks.loseUnsynced(nodes)
+    const losses = await cluster.disks.loseUnsynced(nodes, keeps)
     return { losses: losses.map((loss) => ({ ...loss })) }
   },
   async observe(cluster, injection) {
@@ -41,9 +51,12 @@ export default defineNodeFault({
       ? `${total('writesBack')} unsynced write${total('writesBack') === 1 ? '' : 's'} lost`
       : `an unsynced test file was lost on ${lost}, a synced one kept on ${kept}; ` +
         `${total('filesBack')} files lost ${total('bytesBack')} bytes`
+    const chosen = losses.flatMap(({ node, changes }) =>
+      changes ? describeLoss(node, changes) : [],
+    )
     return {
       held: gone.held && lost === length && kept === length,
-      summary: `${gone.summary}; ${effect}`,
+      summary: `${gone.summary}; ${chosen.join('; ') || effect}`,
     }
   },
   heal: startNodes,

@@ -1,15 +1,15 @@
 /** Shared by `hunt` and `campaign`: plans the search, opens its executor and sets up the chooser and the minimizer. */
 
-import { isLimitOfBackend } from '../../results/outcome.ts'
-import { withLocalExecutor } from '../executor/local.ts'
 import { resolve } from 'node:path'
 import type { BackendName } from '../../results/backends.ts'
 import { defined } from '../../results/defined.ts'
+import { isLimitOfBackend } from '../../results/outcome.ts'
 import { chooseBackend, findAlternative, planOnBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { EnvironmentError } from '../base/errors.ts'
+import { withLocalExecutor } from '../executor/local.ts'
 import { resolveFileNames } from '../run/own-files.ts'
 import { resolveWorkloadName } from '../run/plan.ts'
 import { findScheduleSource, listDemands } from '../run/request.ts'
@@ -123,7 +123,12 @@ const specifyWorkingHunt = async (
   if (request.parameters.backend !== undefined || queueAddress) return hunt
   printLine('trying the system on virtual time')
   const { template: _, quietTimeS: __, ...drawn } = drawRun(hunt, 1, found.catalog)
-  const spec = { ...drawn, timeLimitS: TRIAL_S, rate: Math.min(drawn.rate, TRIAL_RATE), schedule: { episodes: [] } }
+  const spec = {
+    ...drawn,
+    timeLimitS: TRIAL_S,
+    rate: Math.min(drawn.rate, TRIAL_RATE),
+    schedule: { episodes: [] },
+  }
   const { verdict } = await withLocalExecutor({ store, limits, printLine }, (local) =>
     local.run({ spec, keep: 'never' }, signal),
   )
@@ -131,7 +136,11 @@ const specifyWorkingHunt = async (
   if (obstacle === undefined) return hunt
   printLine(`running in containers: ${obstacle.message.split('\n')[0]}`)
   const backend = findAlternative(listDemands(found, request.parameters), hunt.backend)
-  return specifyHunt({ ...request, parameters: { ...request.parameters, ...defined({ backend }) } }, found, printLine)
+  return specifyHunt(
+    { ...request, parameters: { ...request.parameters, ...defined({ backend }) } },
+    found,
+    printLine,
+  )
 }
 
 const specifyHunt = async (

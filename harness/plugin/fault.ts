@@ -52,6 +52,8 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
    * need no heal between them.
    */
   readonly replaces?: true
+  /** Like `replaces`, for the injections of only some plans. */
+  replacesFor?(plan: P): boolean
   /**
    * How often a hunt picks this fault, relative to others; default 1. Faults that cause more failures in published bug
    * studies weigh more.

@@ -4,6 +4,7 @@
  */
 import type { Json } from '../../checkers/shared/fault-events.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
+import type { DiskChange } from './capabilities/disks.ts'
 import type { SentRequest } from './capabilities/requests.ts'
 import type { Topology } from './topology.ts'
 
@@ -19,7 +20,46 @@ export interface RecordedAnswer {
   readonly words: string
 }
 
-export type RecordedEvent = RecordedRequest | RecordedAnswer
+/** A change that a power failure could lose. */
+export type UnsyncedChange = DiskChange & {
+  /** The positions of earlier changes without which this one cannot survive. They may need others in turn. */
+  readonly needs: readonly number[]
+  /** Whether it is a write to several sectors. */
+  readonly canTear: boolean
+  /** Whether the node has sent anything since, and so may have acknowledged the change. */
+  readonly precedesSend: boolean
+}
+
+/** A node's unsynced changes, after they have changed. The event may come a little late, and has only the newest 64. */
+export interface RecordedUnsynced {
+  readonly type: 'unsynced'
+  readonly node: string
+  readonly changes: readonly UnsyncedChange[]
+}
+
+/** The last instant of a sync in a node's data folder. `changes` still has those that it makes durable. */
+export interface RecordedSync extends Omit<RecordedUnsynced, 'type'> {
+  readonly type: 'sync'
+  /** The system call, such as `fdatasync`, or `write` with `O_SYNC`. */
+  readonly call: string
+  /** Relative to the data folder. Empty for that folder itself, and for a call without a descriptor. */
+  readonly file: string
+}
+
+/** A node with a data folder starts. */
+export interface RecordedBoot {
+  readonly type: 'boot'
+  readonly node: string
+  /** Whether a breakpoint had crashed it. */
+  readonly followsBreakpoint: boolean
+}
+
+export type RecordedEvent =
+  | RecordedRequest
+  | RecordedAnswer
+  | RecordedUnsynced
+  | RecordedSync
+  | RecordedBoot
 
 /** `at` is the time of the event, in seconds from the start of the main phase. It is negative while the cluster starts. */
 export type Timed<E> = E & { readonly at: number }
@@ -49,6 +89,8 @@ export interface RecordedRun extends Recording {
   readonly fromS: number
   /** The end of the main phase, s. No fault can act after it. */
   readonly untilS: number
+  /** The system's vendor says that it may lose acknowledged writes, so a power failure that loses one is no news. */
+  readonly mayLoseWrites?: boolean
 }
 
 /** One way in which a fault can act at one place of a recorded run. The same run with this episode acts exactly there. */

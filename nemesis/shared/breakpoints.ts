@@ -15,7 +15,11 @@ export const breakpointPlanFields = {
   nth: z.int().min(1).max(1_000_000),
 }
 
-type Planned = Injection<{ readonly call: string; readonly nth: number }>
+export type Planned = Injection<{
+  readonly call: string
+  readonly nth: number
+  readonly caller?: string
+}>
 
 const readBreakpoints = (cluster: ClusterWith<'breakpoints'>, { targets }: Planned) =>
   Promise.all(targets.map((name) => cluster.breakpoints.read(name)))
@@ -26,11 +30,12 @@ export const checkBreakpoints = async (
   injection: Planned,
   shouldBeSet: boolean,
 ): Promise<Evidence> => {
-  const { call, nth } = injection.done
+  const { call, nth, caller } = injection.done
   const name = call === 'any' ? 'call' : call
   const states = await readBreakpoints(cluster, injection)
-  const parts = states.map(({ calls, thread }, index) => {
+  const parts = states.flatMap(({ calls, thread }, index) => {
     const node = injection.targets[index]
+    if (caller !== undefined && caller !== node) return []
     if (thread !== undefined) return `thread ${thread} of ${node} reached ${name} ${nth}`
     return `${node} has made ${calls} of ${nth} calls${shouldBeSet ? ' so far' : ''}`
   })

@@ -5,27 +5,40 @@ import type {
   Breakpoints,
 } from '../../plugin/capabilities/breakpoints.ts'
 import type { Random } from '../../plugin/random.ts'
+import { findSurvivors, readSettledChanges } from './crash-states.ts'
+import type { LockstepDisks } from './disks.ts'
 import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
 
 /** The numbers of `supervisor/faults.h`. */
 const ACTIONS: Record<BreakpointAction, number> = { crash: 1, 'power-failure': 2, hold: 3 }
-const CALLS: Record<BreakpointCall, number> = { any: 0, write: 1, fsync: 2, send: 3 }
+const CALLS: Record<BreakpointCall, number> = { any: 0, write: 1, fsync: 2, send: 3, 'sync-end': 4 }
 
 /**
- * The nodes also need `LockstepDisks`, which tells the supervisor their data folders. A process tree that crashes at a breakpoint gets
- * `TreeListener.onCrash`.
+ * A process tree that crashes at a breakpoint gets `TreeListener.onCrash`.
  * @param random decides what each power failure loses
  */
-export const createLockstepBreakpoints = (nodes: SupervisedNodes, random: Random): Breakpoints => {
+export const createLockstepBreakpoints = (
+  nodes: SupervisedNodes,
+  disks: LockstepDisks,
+  random: Random,
+): Breakpoints => {
   const { supervisor } = nodes
   const active = new Map<string, BreakpointAction>()
   const read: Breakpoints['read'] = async (name) => {
     const node = findNodeIndex(nodes, name)
-    const { calls, tid } = await supervisor.ask('read_breakpoint', { node })
-    return { isSet: active.has(name), calls, thread: tid === 0 ? undefined : tid }
+    const { calls, tid, file, changes } = await supervisor.ask('read_breakpoint', { node })
+    return {
+      isSet: active.has(name),
+      calls,
+      thread: tid === 0 ? undefined : tid,
+      ...(file !== '' && { file }),
+      ...(changes.length > 0 && { changes: readSettledChanges(changes) }),
+    }
   }
   return {
-    set: async (names, { action, call, nth }) => {
+    set: async (names, { action, call, nth, caller, keeps }) => {
+      if (action === 'power-failure' || call === 'write' || call === 'sync-end')
+        disks.requireDisks(names)
       for (const name of names) {
         supervisor.send('set_breakpoint', {
           node: findNodeIndex(nodes, name),
@@ -33,6 +46,8 @@ export const createLockstepBreakpoints = (nodes: SupervisedNodes, random: Random
           call: CALLS[call],
           nth,
           seed: random.int(0, 2 ** 31 - 1),
+          caller: findNodeIndex(nodes, caller ?? name),
+          keeps: findSurvivors(keeps, name),
         })
         active.set(name, action)
       }

@@ -1,8 +1,9 @@
 /** Disk faults under the supervisor, which sees each write, sync and rename in a node's data folder (`supervisor/disk.c`). */
 import { getSystemErrorName } from 'node:util'
 import { EnvironmentError } from '../../base/errors.ts'
-import type { DiskAnswer, Disks, PowerLoss } from '../../plugin/capabilities/disks.ts'
+import type { CrashState, DiskAnswer, Disks, PowerLoss } from '../../plugin/capabilities/disks.ts'
 import type { Random } from '../../plugin/random.ts'
+import { findSurvivors, listenToDisks, readSettledChanges } from './crash-states.ts'
 import { DISK_RULES, findNodeIndex, type SupervisedNodes } from './nodes.ts'
 
 const PROBE_BYTES = 4096
@@ -21,10 +22,13 @@ export class LockstepDisks implements Disks {
   private readonly errors: readonly Set<Condition>[]
   /** For each node, when the last such condition ended. */
   private readonly errorsEndedAt: number[] = []
+  /** For each node without a disk, the error that says why. */
+  private readonly refusals = new Map<string, EnvironmentError>()
 
   /**
    * Create it before any process tree has run.
-   * @param locateData returns a node's data folder as its processes see it, without symbolic links
+   * @param locateData returns a node's data folder as its processes see it, without symbolic links. If it throws an
+   * `EnvironmentError`, the node has no disk
    * @param random decides what each power failure loses
    */
   constructor(
@@ -35,7 +39,26 @@ export class LockstepDisks implements Disks {
     this.errors = nodes.names.map(() => new Set())
     const rules = DISK_RULES.indexOf(nodes.diskRules)
     for (const [index, name] of nodes.names.entries())
-      nodes.supervisor.send('add_disk', { node: index, folder: locateData(name), rules })
+      try {
+        nodes.supervisor.send('add_disk', { node: index, folder: locateData(name), rules })
+      } catch (error) {
+        if (!(error instanceof EnvironmentError)) throw error
+        this.refusals.set(name, error)
+      }
+  }
+
+  /** @throws EnvironmentError if one of these nodes has no disk */
+  requireDisks(names: readonly string[]): void {
+    for (const name of names) if (this.refusals.has(name)) throw this.refusals.get(name)
+  }
+
+  /** In a recorded run, the supervisor reports syncs and unsynced changes from now on. */
+  startRecording(): void {
+    const { supervisor, names, record } = this.nodes
+    if (record === undefined) return
+    listenToDisks(this.nodes, record)
+    for (const name of names)
+      if (!this.refusals.has(name)) supervisor.send('record_disk', { node: this.find(name) })
   }
 
   readonly list = refuseFiles
@@ -67,8 +90,9 @@ export class LockstepDisks implements Disks {
     return error === MUST_WAIT ? 'waits' : getSystemErrorName(-error)
   }
 
-  loseUnsynced(names: readonly string[]): Promise<readonly PowerLoss[]> {
-    return Promise.all(names.map((name) => this.cutPower(name)))
+  loseUnsynced(names: readonly string[], keeps?: CrashState): Promise<readonly PowerLoss[]> {
+    this.requireDisks(names)
+    return Promise.all(names.map((name) => this.cutPower(name, findSurvivors(keeps, name))))
   }
 
   async fail(names: readonly string[]): Promise<void> {
@@ -128,10 +152,11 @@ export class LockstepDisks implements Disks {
     }
   }
 
-  private async cutPower(node: string): Promise<PowerLoss> {
+  private async cutPower(node: string, keeps: string): Promise<PowerLoss> {
     const { supervisor } = this.nodes
+    const seed = this.random.int(0, 2 ** 31 - 1)
     const [loss, trial] = await Promise.all([
-      supervisor.ask('cut_power', { node: this.find(node), seed: this.random.int(0, 2 ** 31 - 1) }),
+      supervisor.ask('cut_power', { node: this.find(node), seed, keeps }),
       supervisor.ask('test_power', { node: this.find(node) }),
     ])
     // Another fault has started the node again. Undoing writes under a running process would corrupt its files.
@@ -143,6 +168,7 @@ export class LockstepDisks implements Disks {
       keptSynced: trial.hasKeptSynced,
       filesBack: loss.files,
       bytesBack: loss.bytes,
+      ...(keeps !== '' && { changes: readSettledChanges(loss.changes) }),
     }
   }
 }

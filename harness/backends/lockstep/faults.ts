@@ -12,7 +12,7 @@ import { DISK_ABILITIES } from './support.ts'
 
 export interface SupervisedFaultOptions extends Pick<ClusterRequest, 'needs'> {
   readonly seed: number
-  /** Returns a node's data folder as its processes see it, without symbolic links. */
+  /** Returns a node's data folder as its processes see it, without symbolic links. @throws EnvironmentError if it has none */
   locateData(node: string): string
   /** Asks the tested system for its time; omit it if the system cannot report it. */
   readonly askTime?: Clocks['ask']
@@ -26,19 +26,22 @@ export interface SupervisedFaults {
 
 /**
  * Call it before any process tree has run. The cluster must call `disks.writeBack` when it wipes a node, and must not report the exit
- * that follows `TreeListener.onCrash`. Disks and breakpoints are absent unless a fault needs them, because they slow writes down.
+ * that follows `TreeListener.onCrash`. Disks and breakpoints are absent unless a fault needs them or the run is recorded,
+ * because they slow writes down.
  */
 export const createSupervisedFaults = (
   nodes: SupervisedNodes,
   { needs = {}, seed, locateData, askTime }: SupervisedFaultOptions,
 ): SupervisedFaults => {
   const clocks = createLockstepClocks(nodes, askTime)
-  const needed = Object.values(needs).flat()
-  if (!needed.some((ability) => DISK_ABILITIES.includes(ability))) return { clocks }
+  const onDisks = Object.values(needs).filter((abilities) =>
+    abilities.some((ability) => DISK_ABILITIES.includes(ability)),
+  )
+  if (onDisks.length === 0 && nodes.record === undefined) return { clocks }
   const chance = random(seed).fork('power')
-  return {
-    clocks,
-    disks: new LockstepDisks(nodes, locateData, chance),
-    breakpoints: createLockstepBreakpoints(nodes, chance),
-  }
+  const disks = new LockstepDisks(nodes, locateData, chance)
+  // Faults at a breakpoint check only their own targets, so that they can hit the one service of an application that has a volume.
+  if (onDisks.some((abilities) => !abilities.includes('breakpoint')))
+    disks.requireDisks(nodes.names)
+  return { clocks, disks, breakpoints: createLockstepBreakpoints(nodes, disks, chance) }
 }

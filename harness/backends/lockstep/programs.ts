@@ -49,6 +49,7 @@ const createCluster = (
     { ...lockstep, names, processes: { state } },
     { ...request, seed: program.seed, locateData: locateInSandbox },
   )
+  faults.disks?.startRecording()
   const sandbox = planProgramSandbox(program.argv)
   announceVariables(sandbox, request)
   const host = new LockstepHost(

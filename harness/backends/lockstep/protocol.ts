@@ -77,8 +77,17 @@ export const COMMANDS = {
   fill_disk: { ...NODE, isOn: 'flag' },
   throttle_disk: { ...NODE, bytesPerSecond: 'integer' },
   write_back: NODE,
-  set_breakpoint: { ...NODE, action: 'integer', call: 'integer', nth: 'integer', seed: 'integer' },
+  set_breakpoint: {
+    ...NODE,
+    action: 'integer',
+    call: 'integer',
+    nth: 'integer',
+    seed: 'integer',
+    caller: 'node',
+    keeps: 'text',
+  },
   clear_breakpoint: NODE,
+  record_disk: NODE,
 } as const satisfies Record<string, Fields>
 
 /** The arguments of each question, and its answer. */
@@ -97,11 +106,11 @@ export const QUESTIONS = {
     { error: 'integer', duration: 'integer' },
   ],
   cut_power: [
-    { ...NODE, seed: 'integer' },
-    { files: 'integer', bytes: 'integer' },
+    { ...NODE, seed: 'integer', keeps: 'text' },
+    { files: 'integer', bytes: 'integer', changes: 'bytes' },
   ],
   test_power: [NODE, { hasLostUnsynced: 'flag', hasKeptSynced: 'flag' }],
-  read_breakpoint: [NODE, { calls: 'integer', tid: 'integer' }],
+  read_breakpoint: [NODE, { calls: 'integer', tid: 'integer', file: 'text', changes: 'bytes' }],
 } as const satisfies Record<string, readonly [Fields, Fields]>
 
 export const EVENTS = {
@@ -118,6 +127,9 @@ export const EVENTS = {
   trapped: { id: 'integer', ...REQUEST },
   crash: TREE,
   exit: { ...TREE, code: 'integer' },
+  sync: { node: 'integer', call: 'text', file: 'text', changes: 'bytes' },
+  unsynced: { node: 'integer', changes: 'bytes' },
+  boot: { node: 'integer', followsBreakpoint: 'flag' },
 } as const satisfies Record<string, Fields>
 
 export type Command = keyof typeof COMMANDS

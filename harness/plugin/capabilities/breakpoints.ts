@@ -1,4 +1,5 @@
 /** Faults at a chosen system call. Only `--backend lockstep` has them, because its supervisor sees each call before it runs. */
+import type { CrashState, SettledChange } from './disks.ts'
 
 /**
  * The calls that a breakpoint counts:
@@ -6,8 +7,9 @@
  * - `fsync`: any call that syncs, such as `fsync`, `fdatasync` or `msync`.
  * - `send`: a write to a socket or to standard output.
  * - `any`: each call at which threads can take turns, such as a lock, a sleep or a read from a socket.
+ * - `sync-end`: the last instant of a sync in the data folder, or a write there with `O_SYNC` or `O_DIRECT`. It cannot hold a thread.
  */
-export type BreakpointCall = 'write' | 'fsync' | 'send' | 'any'
+export type BreakpointCall = 'write' | 'fsync' | 'send' | 'any' | 'sync-end'
 
 /** `crash` kills the node, `power-failure` also drops its unsynced writes, and `hold` stops only the calling thread. */
 export type BreakpointAction = 'crash' | 'power-failure' | 'hold'
@@ -17,6 +19,10 @@ export interface Breakpoint {
   readonly call: BreakpointCall
   /** The action happens just before this call runs. The next call of the node has number 1. */
   readonly nth: number
+  /** Only the calls of this node count, and all nodes crash at the same instant. It must be one of them. */
+  readonly caller?: string
+  /** What survives a power failure. Default: the seed decides. */
+  readonly keeps?: CrashState
 }
 
 /** The state of a node's latest breakpoint. */
@@ -26,6 +32,10 @@ export interface BreakpointState {
   readonly calls: number
   /** The ID of the thread that has reached it, if any. */
   readonly thread: number | undefined
+  /** The file that the caller was syncing at `sync-end`, relative to the data folder. */
+  readonly file?: string
+  /** After a power failure with `keeps`: the newest 64 of the changes that were unsynced, if there were any. */
+  readonly changes?: readonly SettledChange[]
 }
 
 export interface Breakpoints {

@@ -27,6 +27,26 @@ export interface DataEdit {
  */
 export type DiskAnswer = 'written' | 'waits' | 'unmounted' | (string & {})
 
+/**
+ * For each node, the unsynced changes that survive a power failure: `all`, `none`, or their positions, as in `1-2, 4 torn`. A
+ * node that is not listed keeps none. A change also keeps the earlier ones that the file system would have written with it.
+ */
+export type CrashState = { readonly [node: string]: string }
+
+/** A change in a data folder that has not reached the disk. A write that spans several pages of 4 KiB is one change for each. */
+export type DiskChange = {
+  /** Its place among the node's unsynced changes. The oldest has position 1. */
+  readonly position: number
+  readonly action: 'write' | 'resize' | 'create' | 'remove' | 'rename'
+  /** Relative to the data folder. */
+  readonly file: string
+  /** The page of a write (from 0), the new size in bytes, or the new name. Otherwise empty. */
+  readonly detail: string
+}
+
+/** A change after a power failure. Of a torn write, only the first sectors have survived. */
+export type SettledChange = DiskChange & { readonly fate: 'kept' | 'lost' | 'torn' }
+
 /** The data that a node's file system lost in a power failure. */
 export interface PowerLoss {
   readonly node: string
@@ -43,6 +63,8 @@ export interface PowerLoss {
   readonly bytesBack: number
   /** Only for a simulated disk, which has no files: the number of unsynced writes that it lost. */
   readonly writesBack?: number
+  /** Only for a chosen `CrashState`: the newest 64 of the changes that were unsynced. */
+  readonly changes?: readonly SettledChange[]
 }
 
 /** All paths are relative to the data folder. */
@@ -77,8 +99,9 @@ export interface Disks {
   /**
    * Simulates a power failure: drops all unsynced writes of nodes that were just killed. Their file systems are
    * mounted again when it returns.
+   * @param keeps chooses what survives; it needs the ability `breakpoint`
    */
-  loseUnsynced(nodes: readonly string[]): Promise<readonly PowerLoss[]>
+  loseUnsynced(nodes: readonly string[], keeps?: CrashState): Promise<readonly PowerLoss[]>
   /** Makes every disk access fail (EIO) from now on, on all these nodes at the same moment. */
   fail(nodes: readonly string[]): Promise<void>
   /** Repairs failing file systems. Their nodes must not run. */

@@ -132,8 +132,9 @@ export class Injector {
     const { schedule, faults } = this.options
     const { episodes } = schedule
     const next = new Map<number, number>()
-    for (const [place, { fault }] of episodes.entries()) {
-      if (faults.get(fault)!.replaces !== true) continue
+    for (const [place, { fault: name, plan }] of episodes.entries()) {
+      const fault = faults.get(name)!
+      if (!fault.replaces && !fault.replacesFor?.(plan)) continue
       const before = episodes.findIndex((_, other) =>
         startsWhenPreviousEnds(place, other, episodes),
       )

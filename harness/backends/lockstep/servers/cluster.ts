@@ -171,8 +171,10 @@ class ServerCluster {
     if (isStart) await startInOrder(this.all, clock, signal)
     const ask = (either: AbortSignal) => this.clients.rpc.call('ready', undefined, either)
     await awaitReady({ systemName, clock, nodes, helpers, isStart, deadlineMs, signal, ask })
+    if (!isStart) return
     // A power failure must not lose the files that were written during the setup.
-    if (isStart) this.faults.disks?.writeBack(nodes.map(({ name }) => name))
+    this.faults.disks?.writeBack(nodes.map(({ name }) => name))
+    this.faults.disks?.startRecording()
   }
 
   private restartSoon(helper: string): void {

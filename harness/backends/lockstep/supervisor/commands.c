@@ -6,6 +6,7 @@
 
 SERVE(run) {
   long next_wake = run_until(in.limit);
+  report_unsynced();
   char text[17];
   snprintf(text, sizeof text, "%016lx", digest);
   SEND(done, .next_wake = next_wake, .steps = steps, .digest = text);
@@ -19,7 +20,10 @@ SERVE(reseed) { schedule_random = in.seed; }
 
 SERVE(bind) { bind_into_sandbox(in.source, in.target); }
 
-SERVE(start) { start_tree(in.id, in.node, in.argv, in.env, in.folder); }
+SERVE(start) {
+  report_boot(in.node);
+  start_tree(in.id, in.node, in.argv, in.env, in.folder);
+}
 
 SERVE(input) {
   if (in.tree && in.tree->input >= 0) append(&in.tree->backlog, in.bytes.data, in.bytes.size);

@@ -36,6 +36,23 @@ bool is_on_disk(const Disk *disk, int fd) {
   return find_path_on_disk(disk, fd, path);
 }
 
+static const char *skip_folder(const char *path, const char *folder) {
+  size_t length = strlen(folder);
+  bool is_inside = !strncmp(path, folder, length) && (path[length] == '/' || !path[length]);
+  return is_inside ? path + length : path;
+}
+
+/*
+ * Returns the path of a file from the data folder, or "". The descriptor may belong to the mounts
+ * of the supervisor, of the node, or of a node that has ended.
+ */
+const char *name_on_disk(const Disk *disk, int fd, char buffer[PATH_MAX]) {
+  if (!find_path(fd, buffer)) return "";
+  const char *path = skip_folder(buffer, disk->node->jail ? disk->node->jail->root : SANDBOX);
+  path = skip_folder(path, disk->folder);
+  return path + (*path == '/');
+}
+
 /* Opens a folder by the node's path for it. Fails if the path has a symbolic link. */
 int open_on_disk(const Disk *disk, const char *path) {
   char found[PATH_MAX];
@@ -147,7 +164,7 @@ static void handle_disk_sync(Thread *thread, Disk *disk, Handler *handle) {
   if (!thread->faults.is_syncing) begin_sync_call(thread, disk, file);
   if (!admit_call(thread, disk, 0) || !transfer(thread, disk, thread->faults.bytes)) return;
   handle(thread);
-  if (thread->is_in_call) return;
+  if (thread->is_in_call || stop_at_end_of_sync(thread, file ? file->copy : -1)) return;
   if (file) end_sync(disk, file->copy, thread->faults.last_change);
   else if (call == SYS_msync) sync_mapped_range(thread, &disk->log, true);
   else sync_all(&disk->log, thread->faults.last_change);
@@ -181,7 +198,9 @@ int begin_write(Disk *disk, Write write) {
 }
 
 bool admit_write(Thread *thread, Disk *disk, Write write) {
-  if ((write.is_synced || write.is_direct) && !transfer(thread, disk, write.length)) return false;
+  bool reaches_disk = write.is_synced || write.is_direct;
+  if (reaches_disk && !transfer(thread, disk, write.length)) return false;
+  if (reaches_disk && !check_disk(disk, 0) && stop_at_end_of_sync(thread, write.fd)) return false;
   return admit_unless(thread, begin_write(disk, write));
 }
 

@@ -15,7 +15,7 @@ static void wake_held_threads(const Node *node) {
     if (thread->faults.is_held && thread->process->tree->node == node) wake(thread);
 }
 
-static bool is_running(const Node *node) {
+bool is_running(const Node *node) {
   FOR_EACH(Process, process, processes)
     if (!process->has_ended && process->tree->node == node) return true;
   return false;
@@ -24,6 +24,7 @@ static bool is_running(const Node *node) {
 void handle_with_faults(Thread *thread, Handler *handle) {
   Disk *disk = find_disk(thread->process->tree->node);
   thread->faults.is_held = false;
+  if (disk->is_recorded) note_call_for_disk(thread, disk);
   bool is_stopped = stop_at_breakpoint(thread);
   thread->faults.has_begun = true;
   if (is_stopped) return;
@@ -73,8 +74,16 @@ ANSWER(probe_disk) {
   out->duration = find_transfer_time(find_disk(in.node), in.size);
 }
 
+/* The seed decides what survives, unless there is a list. */
+Loss fail_power(Disk *disk, const char *keeps, uint64_t seed) {
+  disk->last_loss.size = 0;
+  return *keeps ? cut_power_keeping(disk, keeps) : cut_power(&disk->log, seed);
+}
+
 ANSWER(cut_power) {
-  Loss loss = is_running(in.node) ? (Loss){-1, -1} : cut_power(&find_disk(in.node)->log, in.seed);
+  Disk *disk = find_disk(in.node);
+  Loss loss = is_running(in.node) ? (Loss){-1, -1} : fail_power(disk, in.keeps, in.seed);
+  out->changes = disk->last_loss;
   out->files = loss.files;
   out->bytes = loss.bytes;
 }
@@ -88,8 +97,15 @@ ANSWER(test_power) {
 }
 
 SERVE(set_breakpoint) {
-  *find_breakpoint(in.node) =
-      (Breakpoint){.action = in.action, .call = in.call, .nth = in.nth, .seed = in.seed};
+  Breakpoint *breakpoint = find_breakpoint(in.node);
+  free(breakpoint->keeps);
+  free(breakpoint->file);
+  *breakpoint = (Breakpoint){.action = in.action,
+                             .call = in.call,
+                             .caller = in.caller,
+                             .nth = in.nth,
+                             .keeps = strdup(in.keeps),
+                             .seed = in.seed};
   wake_held_threads(in.node);
 }
 
@@ -100,6 +116,9 @@ SERVE(clear_breakpoint) {
 }
 
 ANSWER(read_breakpoint) {
-  out->calls = find_breakpoint(in.node)->count;
-  out->tid = find_breakpoint(in.node)->tid;
+  const Breakpoint *breakpoint = find_breakpoint(in.node);
+  out->calls = breakpoint->count;
+  out->tid = breakpoint->tid;
+  out->file = breakpoint->file ?: "";
+  if (breakpoint->tid && *breakpoint->keeps) out->changes = find_disk(in.node)->last_loss;
 }

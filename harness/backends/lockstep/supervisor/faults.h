@@ -5,6 +5,8 @@
 #pragma once
 #include "files.h"
 
+#define SECTOR 512L
+
 /* What a sync promises. unsynced.c explains both. */
 typedef enum { EXT4, POSIX } Rules;
 
@@ -69,17 +71,21 @@ long count_unsynced_bytes(const Unsynced *log, const DataFile *file);
 void sync_file(Unsynced *log, DataFile *file, long last_number);
 void sync_range(Unsynced *log, DataFile *file, long start, long end, long last_number);
 void sync_all(Unsynced *log, long last_number);
+bool is_written_back(const Change *change);
 void write_back_old_changes(Unsynced *log);
+void mark_required_names(Unsynced *log);
 void drop_durable_changes(Unsynced *log);
 
 /* mappings.c */
 bool follow_mapping(Unsynced *log, int fd);
 void record_stores(Unsynced *log, DataFile *file, long start, long end);
 void record_all_stores(Unsynced *log);
+Bytes preview_stores(const Unsynced *log);
 void forget_mappings(Unsynced *log);
 void sync_mapped_range(const Thread *thread, Unsynced *log, bool is_done);
 
 /* power.c */
+Loss lose_all_changes(Unsynced *log);
 Loss cut_power(Unsynced *log, uint64_t seed);
 void test_power_failure(int folder, bool *has_lost_unsynced, bool *has_kept_synced);
 
@@ -98,6 +104,14 @@ typedef struct {
   long room;       /* the bytes that were freed since the disk became full */
   long rate;       /* bytes per second; 0 if there is no limit */
   long busy_until; /* when the syncs so far are done, at that rate */
+  Bytes last_loss; /* describes the last power failure, if a plan has chosen its state */
+
+  /* For disk-events.c. */
+  bool is_recorded;
+  bool has_run;      /* since the last report */
+  bool has_crashed;  /* at a breakpoint, since the node's last start */
+  long sent_after;   /* the number of the last change after which the node has sent something */
+  uint64_t reported; /* a hash of the last report */
 } Disk;
 typedef struct {
   int fd;
@@ -106,6 +120,7 @@ typedef struct {
 } Write;
 Disk *find_disk(const Node *node);
 bool is_on_disk(const Disk *disk, int fd);
+const char *name_on_disk(const Disk *disk, int fd, char buffer[PATH_MAX]);
 int open_on_disk(const Disk *disk, const char *path);
 int open_own_view(const Disk *disk, int folder);
 int check_disk(const Disk *disk, long growth);
@@ -120,6 +135,14 @@ void end_sync(Disk *disk, int fd, long last_change);
 bool is_sync_call(const Thread *thread);
 void handle_on_disk(Thread *thread, Disk *disk, Handler *handle);
 
+/* crash-states.c */
+void describe_unsynced(Bytes *text, const Disk *disk);
+Loss cut_power_keeping(Disk *disk, const char *list);
+
+/* disk-events.c; supervisor.h has the rest */
+void note_call_for_disk(const Thread *thread, Disk *disk);
+void report_sync(Disk *disk, const char *call, int fd);
+
 /* names.c */
 bool handle_name_call(Thread *thread, Disk *disk, Handler *handle);
 
@@ -127,15 +150,22 @@ bool handle_name_call(Thread *thread, Disk *disk, Handler *handle);
 typedef enum { NO_ACTION, CRASH, POWER_FAILURE, HOLD } Action;
 typedef struct {
   Action action;
-  enum { ANY_CALL, WRITE_CALL, SYNC_CALL, SEND_CALL } call;
+  enum { ANY_CALL, WRITE_CALL, SYNC_CALL, SEND_CALL, END_OF_SYNC } call;
+  const Node *caller; /* whose calls count */
   long nth, count;
-  uint64_t seed; /* of the power failure */
+  char *keeps;   /* the changes that survive the power failure, or "" */
+  uint64_t seed; /* decides that otherwise */
   pid_t tid;     /* the thread that has reached it, or 0 */
+  char *file;    /* that this thread was syncing */
 } Breakpoint;
 Breakpoint *find_breakpoint(const Node *node);
+bool is_send(const Thread *thread);
 bool stop_at_breakpoint(Thread *thread);
+bool stop_at_end_of_sync(const Thread *thread, int fd);
 
 /* faults.c */
+bool is_running(const Node *node);
+Loss fail_power(Disk *disk, const char *keeps, uint64_t seed);
 void hold_for_fault(Thread *thread, long deadline);
 static inline bool is_write_call(long call) {
   return call == SYS_write || call == SYS_writev || call == SYS_pwrite64 || call == SYS_pwritev ||

@@ -8,6 +8,7 @@
 #include <sys/sysmacros.h>
 
 #define MAX_SHADOW (256L << 20)
+#define MAX_PREVIEW (8L << 20)
 #define CHUNK (64 * PAGE)
 
 static void write_shadow(const DataFile *file, const char *data, long size, long offset) {
@@ -62,6 +63,37 @@ void record_stores(Unsynced *log, DataFile *file, long start, long end) {
     compare_chunk(NULL, file, file->stale_start,
                   earlier(CHUNK, file->stale_end - file->stale_start));
   compare(log, file, start, end);
+}
+
+static void preview_chunk(Bytes *stores, DataFile *file, long offset) {
+  static char current[CHUNK], old[CHUNK];
+  long size = pread(file->fd, current, CHUNK, offset);
+  if (size <= 0) return;
+  long known = later(0, pread(file->shadow, old, size, offset));
+  memset(old + known, 0, size - known);
+  long from = later(0, file->stale_start - offset), to = earlier(size, file->stale_end - offset);
+  if (from < to) memcpy(old + from, current + from, to - from);
+  for (long at = 0; at < size; at += PAGE) {
+    Change write = {.kind = WRITE, .file = file, .offset = offset + at, .old_size = KEEPS_SIZE};
+    write.length = earlier(PAGE, size - at);
+    if (memcmp(current + at, old + at, write.length)) append(stores, &write, sizeof write);
+  }
+}
+
+/*
+ * Returns the changes that `record_all_stores` would add, but records nothing. It runs often, so it
+ * stops at the first large file.
+ */
+Bytes preview_stores(const Unsynced *log) {
+  Bytes stores = {0};
+  FOR_EACH(DataFile, file, log->files) {
+    struct stat status;
+    if (file->shadow < 0) continue;
+    if (fstat(file->fd, &status) || status.st_blocks * 512 > MAX_PREVIEW) break;
+    for (long at = 0; (at = lseek(file->fd, at, SEEK_DATA)) >= 0; at += CHUNK)
+      preview_chunk(&stores, file, at);
+  }
+  return stores;
 }
 
 static void forget_mapping(DataFile *file) {

@@ -1,11 +1,9 @@
 /*
  * Power failures. A third of them lose every unsynced change. In the others, each page or each
  * sector goes back to one of its earlier contents, whatever happens to its neighbours. A synced
- * change is not in the log, so it survives.
+ * change is not in the log, so it survives. crash-states.c has the failures that a plan chooses.
  */
 #include "faults.h"
-
-#define SECTOR 512L
 
 /* How one power failure treats the content of files. */
 typedef struct {
@@ -132,12 +130,14 @@ static Loss undo_changes(Unsynced *log, Failure failure) {
   return loss;
 }
 
+Loss lose_all_changes(Unsynced *log) { return undo_changes(log, (Failure){0}); }
+
 /* No process may have the files open. */
 Loss cut_power(Unsynced *log, uint64_t seed) {
   record_all_stores(log);
   forget_mappings(log);
   write_back_old_changes(log);
-  if (log->count == 0 || next_random(&seed) % 3 == 0) return undo_changes(log, (Failure){0});
+  if (log->count == 0 || next_random(&seed) % 3 == 0) return lose_all_changes(log);
   Failure failure = {next_random(&seed) % 4 ? SECTOR : PAGE, log->changes[0].number,
                      log->last_number};
   keep_some_metadata(log, &seed);
@@ -157,7 +157,7 @@ void test_power_failure(int folder, bool *has_lost_unsynced, bool *has_kept_sync
     if (write(fd, "x", 1) != 1) fail("cannot write to a data folder");
     if (offset == 0) sync_file(&log, log.files, log.last_number);
   }
-  undo_changes(&log, (Failure){0});
+  lose_all_changes(&log);
   *has_lost_unsynced = lseek(fd, 0, SEEK_END) < 2;
   *has_kept_synced = lseek(fd, 0, SEEK_END) > 0;
   free(log.changes);

@@ -248,6 +248,10 @@ long find_socket_deadline(const Thread *thread, int socket, int option);
 long run_without_blocking(Thread *thread, const Target *target);
 void forward_output(const struct stat *pipe);
 
+/* disk-events.c */
+void report_unsynced(void);
+void report_boot(const Node *node);
+
 /* faults.c; faults.h has the rest */
 void handle_with_faults(Thread *thread, Handler *handle);
 

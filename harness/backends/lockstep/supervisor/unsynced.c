@@ -83,7 +83,7 @@ static bool names_folder(const Change *change) {
  * names. A move to another folder needs the earlier changes of folders. Otherwise a synced file
  * could vanish with a folder.
  */
-static void mark_required_names(Unsynced *log) {
+void mark_required_names(Unsynced *log) {
   bool needs_folders = false;
   FOR_EACH(DataFile, file, log->files) file->is_marked = false;
   for (size_t i = log->count; i-- > 0;) {
@@ -177,9 +177,11 @@ void sync_all(Unsynced *log, long last_number) {
   drop_durable_changes(log);
 }
 
+bool is_written_back(const Change *change) { return change->time + WRITE_BACK_TIME <= now(); }
+
 void write_back_old_changes(Unsynced *log) {
   for (size_t i = 0; i < log->count; i++)
-    log->changes[i].is_durable = log->changes[i].time + WRITE_BACK_TIME <= now();
+    log->changes[i].is_durable = is_written_back(&log->changes[i]);
   drop_durable_changes(log);
 }
 

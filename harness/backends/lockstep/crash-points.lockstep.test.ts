@@ -1,0 +1,122 @@
+/** The crash states that the faults list for a recorded run, tried one by one on a small store. */
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { afterAll, expect, test } from 'vitest'
+import crashAtCall from '../../../nemesis/crash-at-call.ts'
+import loseUnsynced from '../../../nemesis/lose-unsynced.ts'
+import type { PlannedEpisode } from '../../../results/schedule.ts'
+import { withTempFolder } from '../../base/temp-folder.ts'
+import type { Job } from '../../executor/executor.ts'
+import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
+
+// The checker's thread needs the built code.
+const built = join(import.meta.dirname, '../../../dist/packed/harness/executor/job-runner.js')
+const { JobRunner } = (await import(
+  pathToFileURL(built).href
+)) as typeof import('../../executor/job-runner.ts')
+const runner = new JobRunner()
+afterAll(() => runner.close())
+
+const script = join(import.meta.dirname, 'testing/paged-kv.py')
+const topology = { members: [{ name: 'n0', role: 'node', serves: true }], hasPrimaries: false }
+const UNTIL_S = 3
+const calls = [
+  { at: 0.1, thread: 0, f: 'write', key: 0, value: 1 },
+  { at: 0.3, thread: 0, f: 'write', key: 0, value: 2 },
+  { at: UNTIL_S, thread: 1, f: 'read', key: 0, value: null },
+]
+
+const run = (mode: string, episodes: PlannedEpisode[], job: Partial<Job> = {}) =>
+  withTempFolder(async (store) => {
+    const spec = {
+      ...({ system: 'paged-kv.py', backend: 'lockstep', workload: 'lin-kv' } as const),
+      userSystem: { program: `python3 -S '${script}' ${mode}`, workload: 'lin-kv' },
+      ...{ options: {}, seed: 1, nodes: 1, concurrency: 2, timeLimitS: 5, operationTimeoutMs: 500 },
+      ...({
+        faults: [],
+        assertions: 'on',
+        lenientFaults: false,
+        placement: 'spread',
+        rate: 1,
+      } as const),
+      schedule: { episodes, calls },
+    }
+    const context = { store, limits: DEFAULT_CHECK_LIMITS, signal: new AbortController().signal }
+    const { verdict, recording, folder } = await runner.run(
+      { spec, keep: 'unless-valid', isRecorded: true, ...job },
+      context,
+    )
+    if (folder === undefined) throw new Error(JSON.stringify(verdict))
+    const file = join(folder, 'history.jsonl')
+    const history = existsSync(file) ? readFileSync(file, 'utf8') : undefined
+    return { outcome: verdict.outcome, recording, history }
+  })
+
+/** Adds each of the likeliest crash states to the episodes in turn. */
+const tryAll = async (mode: string, before: PlannedEpisode[] = []) => {
+  const { recording } = await run(mode, before)
+  const recorded = { ...recording!, topology, fromS: before.at(-1)?.at ?? 0, untilS: UNTIL_S }
+  const faults = { 'crash-at-call': crashAtCall, 'lose-unsynced': loseUnsynced }
+  const results = []
+  for (const [fault, { listPoints }] of Object.entries(faults))
+    for (const { at, for: length, plan, rank } of listPoints!(recorded)) {
+      if (rank > 0) continue
+      const episodes = [...before, { at, for: length, fault, plan }]
+      results.push({ episodes, ...(await run(mode, episodes)) })
+    }
+  return results
+}
+
+const listFailures = (results: Awaited<ReturnType<typeof tryAll>>) =>
+  results.filter(({ outcome }) => outcome !== 'valid')
+
+test.each(['correct', 'sqlite'])(
+  'a store that syncs enough survives these states: %s',
+  async (mode) => {
+    const results = await tryAll(mode)
+    expect(results.length).toBeGreaterThan(3)
+    expect(listFailures(results)).toEqual([])
+  },
+)
+
+test('one state exposes a header that overtakes its page, and replays without a recording', async () => {
+  const [failure, ...others] = listFailures(await tryAll('one-sync'))
+  expect(others).toEqual([])
+  expect(failure!.outcome).toBe('violation')
+  expect(failure!.history).toContain(
+    'the power failed during sync 1 of n0 (store); n0 lost page 2 of store (#1), and kept page 0 of store (#2)',
+  )
+  expect((await run('one-sync', failure!.episodes, { isRecorded: false })).history).toBe(
+    failure!.history,
+  )
+})
+
+test('a write that no sync follows is lost after its answer', async () => {
+  const failures = listFailures(await tryAll('no-sync'))
+  expect(failures.map(({ episodes }) => episodes[0]!.fault)).toContain('lose-unsynced')
+  expect(failures.map(({ outcome }) => outcome)).not.toContain('unknown')
+})
+
+test.each([
+  ['crash-at-call', { targets: 'all', call: 'sync-end', nth: 1, losesUnsynced: true, keeps: {} }],
+  ['lose-unsynced', { targets: 'all', keeps: {} }],
+])('a second power failure hits the recovery after %s', async (fault, plan) => {
+  const first = [{ at: 0.29, for: 0.2, fault, plan }]
+  expect((await run('in-place', first)).outcome).toBe('valid')
+  const outcomes = (await tryAll('in-place', first)).map(({ outcome }) => outcome)
+  expect(new Set(outcomes)).toEqual(new Set(['valid', 'violation']))
+})
+
+test('a state whose sync never comes has no effect', async () => {
+  const plan = { targets: 'all', call: 'sync-end', nth: 99, losesUnsynced: true, keeps: {} }
+  const { history } = await run('correct', [{ at: 0.2, for: 0.2, fault: 'crash-at-call', plan }])
+  expect(history).toContain('had no effect')
+})
+
+test('a recorded run has the same history as one without disks', async () => {
+  const recorded = await run('sqlite', [], { keep: 'always' })
+  const plain = await run('sqlite', [], { keep: 'always', isRecorded: false })
+  expect(recorded.history).toContain('"ok"')
+  expect(recorded.history).toBe(plain.history)
+})

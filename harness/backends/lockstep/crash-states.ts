@@ -1,0 +1,49 @@
+/** Reads what the supervisor says about the unsynced changes of a disk (`supervisor/crash-states.c`, `disk-events.c`). */
+import type { CrashState, DiskChange, SettledChange } from '../../plugin/capabilities/disks.ts'
+import type { UnsyncedChange } from '../../plugin/recording.ts'
+import type { SupervisedNodes } from './nodes.ts'
+
+/** Returns a node's list for the supervisor. An empty one lets the seed decide. */
+export const findSurvivors = (keeps: CrashState | undefined, node: string): string =>
+  keeps === undefined ? '' : (new Map(Object.entries(keeps)).get(node) ?? 'none')
+
+const readLines = (lines: Buffer) =>
+  [...`${lines}`.matchAll(/[^\n]+/g)].map(([line]) => {
+    const [position, action, file = '', detail = '', needs = '', flags = ''] = line.split('\t')
+    const change = { position: Number(position), action, file, detail } as DiskChange
+    return { change, needs: needs.split(' ').filter(Boolean).map(Number), flags: flags.split(' ') }
+  })
+
+/** Reads what a power failure has done to each change. */
+export const readSettledChanges = (lines: Buffer): readonly SettledChange[] =>
+  readLines(lines).map(({ change, flags }) => ({
+    ...change,
+    fate: (['kept', 'torn'] as const).find((fate) => flags.includes(fate)) ?? 'lost',
+  }))
+
+const readUnsyncedChanges = (lines: Buffer): readonly UnsyncedChange[] =>
+  readLines(lines).map(({ change, needs, flags }) => ({
+    ...change,
+    needs,
+    canTear: flags.includes('long'),
+    precedesSend: flags.includes('sent'),
+  }))
+
+/** Passes the events of the disks that `record_disk` names on to `record`. */
+export const listenToDisks = (
+  { supervisor, names }: SupervisedNodes,
+  record: NonNullable<SupervisedNodes['record']>,
+): void => {
+  supervisor.listen('sync', ({ node, call, file, changes }, time) =>
+    record(
+      { type: 'sync', node: names[node]!, call, file, changes: readUnsyncedChanges(changes) },
+      time,
+    ),
+  )
+  supervisor.listen('unsynced', ({ node, changes }, time) =>
+    record({ type: 'unsynced', node: names[node]!, changes: readUnsyncedChanges(changes) }, time),
+  )
+  supervisor.listen('boot', ({ node, followsBreakpoint }, time) =>
+    record({ type: 'boot', node: names[node]!, followsBreakpoint }, time),
+  )
+}
