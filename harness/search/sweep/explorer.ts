@@ -100,6 +100,8 @@ export class Explorer {
     const { sample: run, catalog } = this.options
     // Faults prove nothing about a system that does not work without them.
     if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return
+    // A program that keeps nothing on its disk offers no place for a fault.
+    if (recording.events.every(({ type }) => type === 'boot')) return
     this.sample = new Sample(recording.calls, catalog.workloads.get(run.workload)!.safe)
     for (const set of this.sample.chooseSets()) this.addSet(set)
     const calls = recording.calls.map((call) => toPlannedCall(call, call.at))
@@ -237,12 +239,15 @@ export class Explorer {
   }
 
   private listPoints(recording: Recording, { fromS }: Script, untilS: number): readonly Point[] {
-    const { faults, topology } = this.options
+    const { faults, topology, sample } = this.options
+    const mayLoseWrites = sample.userSystem === undefined && sample.claim.model === 'best-effort'
     return [...faults].flatMap(([fault, declared]) =>
-      declared.listPoints!({ ...recording, topology, fromS, untilS }).map((point) => ({
-        ...point,
-        fault,
-      })),
+      declared.listPoints!({ ...recording, topology, fromS, untilS, mayLoseWrites }).map(
+        (point) => ({
+          ...point,
+          fault,
+        }),
+      ),
     )
   }
 

@@ -30,8 +30,10 @@ export const listSweptFaults = (hunt: Hunt, catalog: Catalog): ReadonlyMap<strin
   const wanted = [...catalog.faults].filter(
     ([name, fault]) => fault.listPoints !== undefined && (hunt.faults?.includes(name) ?? true),
   )
+  // Random runs spare the disks of programs, and of clusters in which a node has none. A recording shows which nodes use theirs.
+  const abilities = [...(hunt.abilities ?? []), 'processes', 'volume', 'breakpoint']
   const possible = possibleFaults(
-    { ...hunt, faults: wanted.map(([name]) => name) },
+    { ...hunt, abilities, faults: wanted.map(([name]) => name) },
     system,
     catalog,
   )
