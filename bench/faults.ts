@@ -28,7 +28,8 @@ const READY_MS = 120_000
 const main = async (): Promise<void> => {
   const { systems, faults } = await loadCatalog()
   const requested = process.argv.slice(2).filter((argument) => faults.has(argument))
-  const inContainers = (name: string): boolean => !faults.get(name)!.needs.includes('breakpoint')
+  const inContainers = (name: string): boolean =>
+    !faults.get(name)!.needs.some((need) => need === 'breakpoint' || need === 'preemption')
   const names = requested.length > 0 ? requested : [...faults.keys()].filter(inContainers)
   const system = systems.get('etcd')!
   const topology = buildTopology(system, NODES)

@@ -8,11 +8,24 @@ export interface RunControls {
   readonly branch?: { readonly atNs: number; readonly seed: number }
   /** Gets what the supervisor sees, with its time in ns. A recorded run takes the same steps as any other. */
   readonly record?: (event: RecordedEvent, time: number) => void
+  /** Gets what code the nodes have run, when the cluster is removed. Such a run takes the same steps as any other. */
+  readonly onCode?: (code: CodeUse) => void
+  /** `onCode` also gets the functions of Node programs. Unlike the other controls, this changes the run from its start. */
+  readonly coversNode?: boolean
   /**
    * Stops all nodes at this time, and calls `visit`. The run then goes on, as if the visit had changed nothing. `visit` may return
    * the time of the next stop.
    */
   readonly stop?: { readonly atNs: number; visit(run: StoppedRun): Promise<number | undefined> }
+}
+
+export interface CodeUse {
+  /** The nodes that have run native code with several threads. `isOwn` says that the user has built it. */
+  readonly threaded: readonly { readonly node: string; readonly isOwn: boolean }[]
+  /** Whether any of the user's own nodes has run Node. */
+  readonly hasNode: boolean
+  /** For each function of the user's own code, as `FILE:LINE NAME`: whether the run has reached it. */
+  readonly functions: Readonly<Record<string, boolean>>
 }
 
 export interface StoppedRun {

@@ -57,6 +57,9 @@ export const executeHunt = async (
         printLine(describeCounts(coverage))
       },
     })
+    const { coverage, summary } = hunted
+    if (summary.outcome === 'valid')
+      await coverage.functions.measureNode(opened.executor, coverage.tookMs, opened.signal)
     return { ...hunted, hunt, minimized: await minimizeFound(hunted, opened, context) }
   })
 }

@@ -11,7 +11,7 @@ import type { RunRecord, RunSpec, VerdictRecord } from '../../results/run.ts'
 import type { ExecutedSchedule } from '../../results/schedule.ts'
 import { makeUnjudgedVerdict } from '../../results/unjudged.ts'
 import type { KeptNode } from '../backends/cluster.ts'
-import type { RunControls } from '../backends/controls.ts'
+import type { CodeUse, RunControls } from '../backends/controls.ts'
 import { backends } from '../backends/index.ts'
 import type { Activity } from '../judge/activity.ts'
 import type { CheckLimits } from '../judge/limits.ts'
@@ -70,6 +70,8 @@ export interface Job {
   readonly isTraced?: boolean
   /** Under the supervisor: the result includes `recording`. */
   readonly isRecorded?: boolean
+  /** For a run of a search that also has `startsAnew`: see `RunControls`. */
+  readonly coversNode?: boolean
   /** What to do when a violation is found during the run. Only the local executor supports this. */
   readonly onViolation?: ViolationPolicy
 }
@@ -84,6 +86,8 @@ export interface RunResult {
   readonly report?: ReportText
   readonly activity?: Activity
   readonly recording?: Recording
+  /** Present for a run of a search under the supervisor. */
+  readonly code?: CodeUse
   /** The schedule as it was executed. Present with `activity`, if there is a violation. */
   readonly executed?: ExecutedSchedule
   /** The nodes of a cluster that was left running. */

@@ -8,6 +8,7 @@ import type { Membership } from './capabilities/membership.ts'
 import type { MessageEvents } from './capabilities/message-events.ts'
 import type { Messages } from './capabilities/messages.ts'
 import type { Network } from './capabilities/network.ts'
+import type { Preemption } from './capabilities/preemption.ts'
 import type { Processes } from './capabilities/processes.ts'
 import type { Requests } from './capabilities/requests.ts'
 import type { Resources } from './capabilities/resources.ts'
@@ -42,6 +43,7 @@ export interface Cluster {
   readonly clocks?: Clocks
   readonly disks?: Disks
   readonly breakpoints?: Breakpoints
+  readonly preemption?: Preemption
   readonly resources?: Resources
   readonly membership?: Membership
   /** How many nodes may lose their disks at a time (see `System.spareDisks`). */

@@ -14,6 +14,14 @@ export interface Injection<D extends Json = Json> {
   readonly done: D
 }
 
+/** What one episode has done in a run with a violation. */
+export interface FaultOutcome {
+  /** The result of `healed`. */
+  readonly healEvidence: Evidence
+  /** When the calls that prove the violation began, in seconds from the start of the episode. Empty for a crash. */
+  readonly suspectTimesS: readonly number[]
+}
+
 /** Where the short form of a fault aims: at a node, a service or a word such as `one`; or at the link between two of them. */
 export type FaultPlace =
   /** `targets` is the same as `name`, as the plan of a fault writes it. */
@@ -76,6 +84,11 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
   planAt?(place: FaultPlace, topology: Topology): Readonly<Record<string, Json>>
   /** Lists each distinct point of a recorded run at which this fault can act. A hunt on virtual time then tries them all. */
   listPoints?(run: RecordedRun): readonly FaultPoint<P>[]
+  /**
+   * Returns plans that do only a part of what this one has done, the likeliest to keep the violation first. On virtual time, the
+   * minimizer repeats this with the first plan that keeps it. So each plan must be smaller than the last.
+   */
+  narrow?(plan: P, outcome: FaultOutcome): readonly P[]
   /** The maximum number of injections per run. Default: no limit. */
   maxEpisodes?(topology: Topology): number
   /** The timeout for injecting and for healing, ms. Default: one or two minutes. */

@@ -115,7 +115,9 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
           z.object({
             unit: z.string().describe('what is counted, such as "kind of request"'),
             places: count.describe('how many distinct ones the runs have shown'),
-            tried: z.record(z.string(), count).describe('way to fail → places at which it was tried'),
+            tried: z
+              .record(z.string(), count)
+              .describe('way to fail → places at which it was tried'),
             left: count.describe('runs that are still needed to try every way at every place'),
           }),
         )
@@ -124,6 +126,14 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
       assertions: z
         .record(z.string(), count)
         .describe('assertion inside the system → number of runs that reached it'),
+      functions: z
+        .object({
+          total: count,
+          unreached: texts.describe('each as "FILE:LINE NAME"'),
+          nodeRuns: count.describe('runs that were repeated to measure the functions of Node'),
+        })
+        .exactOptional()
+        .describe('on virtual time: the functions of your own code in Go and Node'),
       faults: z.record(z.string(), count).describe('episodes by fault'),
       together: z.record(z.string(), count).describe('overlapping episodes by pair of faults'),
       messages: z

@@ -6,9 +6,9 @@ import { type Backend, MINUTE_MS } from '../backend.ts'
 import { realEnvironment } from '../cluster.ts'
 import { refuseFaults, refuseTarget } from '../needs.ts'
 
-/** Only a tracer can stop a node at a system call. */
+/** Only a tracer can stop a node at a system call or at an instruction. */
 const ABILITIES = (Object.keys(abilities) as Ability[]).filter(
-  (one) => one !== 'breakpoint' && one !== 'requests',
+  (one) => !['breakpoint', 'requests', 'preemption'].includes(one),
 )
 
 const load = async () => (await import('./docker.ts')).dockerCluster

@@ -100,6 +100,7 @@ const skippedAbilities: readonly Ability[] = [
   'membership',
   'versions',
   'breakpoint',
+  'preemption',
 ]
 
 type Fields = Readonly<Record<string, Json>>

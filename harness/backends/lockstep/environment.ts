@@ -13,6 +13,7 @@ import type {
 import type { RunControls } from '../controls.ts'
 import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
+import { CodeWatch } from './code/watch.ts'
 import { Differences } from './differences.ts'
 import type { Journal } from './journal.ts'
 import type { DiskRules } from './nodes.ts'
@@ -43,6 +44,8 @@ export interface Lockstep {
   readonly contact: ContactMonitor
   /** Undefined unless the run is recorded. */
   readonly record: RunControls['record']
+  /** The cluster must call `watch` before any process tree starts. */
+  readonly code: CodeWatch
   /** Ends the run without a verdict. @param reason a sentence about what the supervisor cannot run */
   giveUp(reason: string): void
   /** The listener gets a new seed when the run branches. The cluster should draw its delays from that seed from then on. */
@@ -94,8 +97,9 @@ export const lockstepEnvironment = async (
       const onBranch = (listener: (seed: number) => void): void =>
         void (branch && clock.at(branch.atNs, () => listener(branch.seed)))
       onBranch((other) => supervisor.reseed(other))
-      const lockstep = { clock, supervisor, diskRules, contact, record, giveUp, onBranch }
-      const cluster = differences.attach(createCluster(lockstep, request))
+      const code = new CodeWatch(supervisor, clock, controls)
+      const lockstep = { clock, supervisor, diskRules, contact, record, code, giveUp, onBranch }
+      const cluster = code.attach(differences.attach(createCluster(lockstep, request)))
       if (stop)
         stopAt(stop.atNs, { stop, lockstep, cluster, signal, onError: (why) => loss.abort(why) })
       return cluster

@@ -1,13 +1,15 @@
-/** The capabilities that the supervisor gives to any cluster: clocks, disks and breakpoints. */
+/** The capabilities that the supervisor gives to any cluster: clocks, pauses of threads, disks and breakpoints. */
 
 import { random } from '../../base/random.ts'
 import type { Breakpoints } from '../../plugin/capabilities/breakpoints.ts'
 import type { Clocks } from '../../plugin/capabilities/clocks.ts'
+import type { Preemption } from '../../plugin/capabilities/preemption.ts'
 import type { ClusterRequest } from '../cluster.ts'
 import { createLockstepBreakpoints } from './breakpoints.ts'
 import { createLockstepClocks } from './clocks.ts'
 import { LockstepDisks } from './disks.ts'
 import type { SupervisedNodes } from './nodes.ts'
+import { createLockstepPreemption } from './preemption.ts'
 import { DISK_ABILITIES } from './support.ts'
 
 export interface SupervisedFaultOptions extends Pick<ClusterRequest, 'needs'> {
@@ -20,6 +22,7 @@ export interface SupervisedFaultOptions extends Pick<ClusterRequest, 'needs'> {
 
 export interface SupervisedFaults {
   readonly clocks: Clocks
+  readonly preemption: Preemption
   readonly disks?: LockstepDisks
   readonly breakpoints?: Breakpoints
 }
@@ -34,14 +37,15 @@ export const createSupervisedFaults = (
   { needs = {}, seed, locateData, askTime }: SupervisedFaultOptions,
 ): SupervisedFaults => {
   const clocks = createLockstepClocks(nodes, askTime)
+  const preemption = createLockstepPreemption(nodes, random(seed).fork('preemption'))
   const onDisks = Object.values(needs).filter((abilities) =>
     abilities.some((ability) => DISK_ABILITIES.includes(ability)),
   )
-  if (onDisks.length === 0 && nodes.record === undefined) return { clocks }
+  if (onDisks.length === 0 && nodes.record === undefined) return { clocks, preemption }
   const chance = random(seed).fork('power')
   const disks = new LockstepDisks(nodes, locateData, chance)
   // Faults at a breakpoint check only their own targets, so that they can hit the one service of an application that has a volume.
   if (onDisks.some((abilities) => !abilities.includes('breakpoint')))
     disks.requireDisks(nodes.names)
-  return { clocks, disks, breakpoints: createLockstepBreakpoints(nodes, disks, chance) }
+  return { clocks, preemption, disks, breakpoints: createLockstepBreakpoints(nodes, disks, chance) }
 }

@@ -1,4 +1,5 @@
 /** Runs the nodes of a Maelstrom program under the supervisor, on virtual time. */
+import { writeFileSync } from 'node:fs'
 import { StringDecoder } from 'node:string_decoder'
 import type { Clock } from '../../base/clock.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
@@ -7,6 +8,7 @@ import type { ProgramHost, ProgramListener, ProgramProcess } from '../shared/mae
 import { explainMissingCommand } from '../shared/maelstrom/interpreter.ts'
 import { createProgramCluster, type ProgramRun } from '../shared/maelstrom/processes.ts'
 import { SDK_VARIABLE } from '../shared/node/sdk-writer.ts'
+import { COVERAGE_SCRIPT, COVERAGE_SCRIPT_PATH, withCoverageScript } from './code/node-coverage.ts'
 import type { LockstepDisks } from './disks.ts'
 import { type Lockstep, type LockstepRun, lockstepEnvironment } from './environment.ts'
 import { createSupervisedFaults } from './faults.ts'
@@ -38,6 +40,13 @@ const announceVariables = ({ variables }: ProgramSandbox, { progress }: ClusterR
   progress(`the program gets ${gets}; to pass another, start its command with "env NAME=VALUE"`)
 }
 
+const addCoverageScript = ({ supervisor }: Lockstep, sandbox: ProgramSandbox): ProgramSandbox => {
+  supervisor.changeFiles('coverage script', () =>
+    writeFileSync(supervisor.toHostPath(COVERAGE_SCRIPT_PATH), COVERAGE_SCRIPT),
+  )
+  return { ...sandbox, env: withCoverageScript(sandbox.env) }
+}
+
 const createCluster = (
   program: ProgramRun,
   lockstep: Lockstep,
@@ -50,7 +59,9 @@ const createCluster = (
     { ...request, seed: program.seed, locateData: locateInSandbox },
   )
   faults.disks?.startRecording()
-  const sandbox = planProgramSandbox(program.argv)
+  lockstep.code.watch(names.map((name) => ({ name, isOwn: true, root: '' })))
+  const planned = planProgramSandbox(program.argv)
+  const sandbox = lockstep.code.coversNode ? addCoverageScript(lockstep, planned) : planned
   announceVariables(sandbox, request)
   const host = new LockstepHost(
     lockstep,

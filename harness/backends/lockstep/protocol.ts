@@ -41,6 +41,9 @@ export const COMMANDS = {
   signal_process: { pid: 'integer', signal: 'integer' },
   pause: { ...TREE, isPaused: 'flag' },
   release: {},
+  start_pauses: { ...NODE, longest: 'integer', seed: 'integer', choices: 'bytes' },
+  stop_pauses: NODE,
+  watch_code: { ...NODE, hasCoverage: 'flag' },
   set_offset: { ...NODE, offset: 'integer' },
   set_drift: { ...NODE, rate: 'integer' },
   set_strobe: { ...NODE, offset: 'integer', period: 'integer' },
@@ -93,6 +96,8 @@ export const COMMANDS = {
 /** The arguments of each question, and its answer. */
 export const QUESTIONS = {
   list_processes: [TREE, { firstPid: 'integer', isPaused: 'flag', lines: 'text' }],
+  list_place_tables: [NODE, { ids: 'bytes' }],
+  read_pauses: [NODE, { probes: 'integer', count: 'integer', log: 'bytes' }],
   read_clock: [NODE, { offset: 'integer' }],
   read_link: [LINK, { isCut: 'flag', dropped: 'integer', held: 'integer' }],
   echo: [LINK, { roundTrip: 'integer', answers: 'integer' }],
@@ -115,6 +120,10 @@ export const QUESTIONS = {
 
 export const EVENTS = {
   done: { nextWake: 'integer', steps: 'integer', digest: 'text' },
+  find_places: { pid: 'integer', purpose: 'integer', fd: 'integer' },
+  threaded: { node: 'integer', path: 'text' },
+  covered: { table: 'integer' },
+  reached: { table: 'integer', place: 'integer' },
   released: { ...TREE, pid: 'integer' },
   output: { ...TREE, fd: 'integer', bytes: 'bytes' },
   backlog: { ...TREE, size: 'integer' },

@@ -1,7 +1,8 @@
 /** One process of the supervisor, as a channel of requests and replies. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
-import { EnvironmentError } from '../../base/errors.ts'
-import { type Message, MessageReader } from './protocol.ts'
+import { EnvironmentError, messageOf } from '../../base/errors.ts'
+import { sendPlaces } from './code/place-tables.ts'
+import { type EventFields, type Message, MessageReader } from './protocol.ts'
 
 /** The messages up to the end of a `run`, or the answer to a command about snapshots. */
 export type Reply = readonly Message[]
@@ -77,7 +78,21 @@ export class SupervisorProcess {
     return this.closed
   }
 
+  /** This request concerns only this process, and is no part of a reply. */
+  private sendPlaces({ values }: Message): void {
+    try {
+      sendPlaces(`/proc/${this.pid}/root/proc`, values as EventFields<'find_places'>)
+    } catch (error) {
+      this.errors += `cannot read the code of a program: ${messageOf(error)}`
+      this.child.kill('SIGKILL')
+    }
+  }
+
   private receive(message: Message): void {
+    if (message.name === 'find_places') {
+      this.sendPlaces(message)
+      return
+    }
     this.messages.push(message)
     if (!LAST_MESSAGES.has(message.name)) return
     const { count, replies, resolve } = this.open!

@@ -66,6 +66,7 @@ const serverAbilities: readonly Ability[] = [
 export const listLockstepAbilities = ({ program }: Pick<Target, 'program'>): readonly Ability[] => [
   ...(program ? processAbilities : serverAbilities),
   'clock',
+  'preemption',
   ...DISK_ABILITIES,
 ]
 

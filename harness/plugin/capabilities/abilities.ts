@@ -24,6 +24,7 @@ export const abilities = {
   volume: 'a separate file system for each data folder, whose unsynced writes can be dropped',
   'disk-rate': 'a limit on a node’s disk throughput',
   breakpoint: 'a node crashed, or a thread held, at a chosen system call',
+  preemption: 'threads of native code paused between two instructions',
   cpu: 'a limit on a node’s CPU time',
   memory: 'a limit on a node’s memory',
   fds: 'a limit on a process’ open files',
@@ -42,6 +43,7 @@ interface AbilitiesByCapability {
   clocks: 'clock'
   disks: 'files' | 'volume' | 'disk-rate'
   breakpoints: 'breakpoint'
+  preemption: 'preemption'
   resources: 'cpu' | 'memory' | 'fds'
   membership: 'membership' | 'spare'
   versions: 'versions'

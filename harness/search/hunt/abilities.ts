@@ -16,6 +16,7 @@ const USUAL_FOR_PROGRAMS: readonly Ability[] = [
   'reorder',
   'rate',
   'freezer',
+  'preemption',
 ]
 
 /**

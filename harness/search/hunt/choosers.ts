@@ -9,6 +9,7 @@ import { listSweptFaults, Sweep } from '../sweep/sweep.ts'
 import { drawRun, type Hunt, hasOwnSchedule } from './draw.ts'
 import { FocusChooser } from './focus.ts'
 import { CoverageGuide } from './guide.ts'
+import { withRaceRuns } from './races.ts'
 import type { RunChooser } from './search.ts'
 
 /** Where a chooser continues. A hunt starts with only a seed; a campaign saves this state between its sessions. */
@@ -89,7 +90,7 @@ export const createGuidedChooser = (
   if (!backends[hunt.backend].isInMemory) {
     const guide = new CoverageGuide(hunt, catalog, isTimeLimitOpen)
     if (state.guide) guide.restore(state.guide)
-    return {
+    const guided: RunChooser = {
       next: () => {
         const run = guide.planNext(takeSeed(state))
         state.guide = guide.memory
@@ -100,6 +101,7 @@ export const createGuidedChooser = (
         state.guide = guide.memory
       },
     }
+    return withRaceRuns(guided, hunt, () => takeSeed(state), catalog)
   }
   const focus = new FocusChooser()
   return {

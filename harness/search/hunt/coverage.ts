@@ -11,6 +11,7 @@ import { parseActiveFaults, parseMessageKind } from '../../judge/situations.ts'
 import type { UnitCoverage } from '../sweep/agenda.ts'
 import { describeSweep } from '../sweep/sweep.ts'
 import { describeOutcomes } from './search.ts'
+import { FunctionCoverage } from './unreached.ts'
 
 /** A summary of one run, small enough for a hunt to keep thousands. */
 export interface RunSummary
@@ -29,6 +30,7 @@ export class Coverage {
   readonly situations = new Set<string>()
   /** The number of runs that reached each assertion that the system has declared. */
   readonly assertions = new Map<string, number>()
+  readonly functions = new FunctionCoverage()
   /** The rules of all runs, merged. */
   rules: readonly JudgedRule[] = []
   /** What the systematic search has covered. Empty if there was none. */
@@ -38,7 +40,8 @@ export class Coverage {
   /** The time until the end of the last run, ms. */
   tookMs = 0
 
-  add({ seed, workload, nodes }: RunRecord, result: RunResult, tookMs: number): void {
+  add(run: RunRecord, result: RunResult, tookMs: number): void {
+    const { seed, workload, nodes } = run
     const { verdict, simulatedS, activity = NO_ACTIVITY } = result
     const {
       situations,
@@ -63,6 +66,7 @@ export class Coverage {
     const before = this.situations.size
     for (const situation of situations) this.situations.add(situation)
     if (this.situations.size > before) this.lastNew = this.runs.length
+    this.functions.add(run, result.code, this.situations.size - before)
     this.tookMs = tookMs
   }
 }
@@ -109,6 +113,7 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
       : ['searched systematically:', ...describeSweep(coverage.sweep)]),
     ...describeRuleCoverage(coverage.rules),
     ...describeAssertions(coverage),
+    ...coverage.functions.describe(),
   ]
 }
 
@@ -144,6 +149,7 @@ export const coverageToJson = ({
   runs,
   situations,
   assertions,
+  functions,
   rules,
   sweep,
   lastNew,
@@ -160,6 +166,7 @@ export const coverageToJson = ({
     rules,
     ...(sweep.length > 0 && { systematic: sweep }),
     assertions: Object.fromEntries(assertions),
+    functions: functions.toJson(),
     faults: Object.fromEntries(sumCounts(runs.map((run) => run.faults))),
     together: Object.fromEntries(sumCounts(runs.map((run) => run.together))),
     messages: Object.fromEntries(

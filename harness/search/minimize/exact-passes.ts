@@ -24,6 +24,9 @@ const MOST_EPISODES = 2
 /** If the run stays large, candidates are tried with up to this many seeds, each of which perturbs the timing differently. */
 const MAX_SEEDS = 16
 const RACE_SEEDS = 8
+const NARROWING_ROUNDS = 5
+/** A narrower plan tends to show the violation sooner. So it is first tried in a run of this length, s. */
+const BEGINNING_S = 4
 
 type CandidateGenerator = (found: Violation) => readonly RunRecord[]
 
@@ -61,12 +64,52 @@ const removeCallsAndFaults: MinimizerPass = async (minimizer) => {
   }
 }
 
+/** Returns the variants of a run in which one episode has a narrower plan (`Fault.narrow`). */
+const listNarrowerRuns = ({ best, faults }: Minimizer): readonly RunRecord[] => {
+  const { run, executed } = best
+  const { episodes } = run.schedule
+  if (!episodes.some(({ fault }) => faults.get(fault)?.narrow)) return []
+  const proving = findProofCalls(best)
+  return executed.executed.flatMap((one) => {
+    if ('skipped' in one) return []
+    const planned = episodes[one.episode]!
+    const suspectTimesS = proving.map(({ at }) => at - one.at)
+    const outcome = { healEvidence: one.healEvidence, suspectTimesS }
+    const plans = faults.get(one.fault)?.narrow?.(planned.plan, outcome) ?? []
+    return plans.map((plan) => withEpisodes(run, episodes.with(one.episode, { ...planned, plan })))
+  })
+}
+
+/** Returns the same run unless it can end sooner without losing an episode or a listed call. */
+const keepBeginning = (run: RunRecord): RunRecord => {
+  const { episodes, calls } = run.schedule
+  if (calls !== undefined || episodes.some(({ at = Infinity }) => at > BEGINNING_S / 2)) return run
+  const shorter = episodes.map((one) => ({ ...one, for: Math.min(one.for, BEGINNING_S - one.at!) }))
+  return { ...withEpisodes(run, shorter), timeLimitS: Math.min(run.timeLimitS, BEGINNING_S + 1) }
+}
+
+/** This comes first, because a fault that acts at random seldom hits the same spot again once calls are missing. */
+const narrowFaults: MinimizerPass = async (minimizer) => {
+  if (listNarrowerRuns(minimizer).length === 0) return
+  while (minimizer.best.run.schedule.episodes.length > 1)
+    if (!(await keepFirstOf(minimizer, [removeEpisodes], 0))) break
+  for (let round = 0; round < NARROWING_ROUNDS && !minimizer.isOver(); ) {
+    const runs = listNarrowerRuns(minimizer).map((run) =>
+      round === 0 ? keepBeginning(run) : { ...run, seed: run.seed + round - 1 },
+    )
+    const distinct = new Map(runs.map((run) => [JSON.stringify(run.schedule), run]))
+    const found = await minimizer.find(distinct.values())
+    minimizer.best = found ?? minimizer.best
+    round = found ? 0 : round + 1
+  }
+}
+
 const shorten: MinimizerPass = async (minimizer) => {
   while (await keepFirstOf(minimizer, [shortenTimes], 0));
 }
 
 export const exactStrategy: MinimizerStrategy = {
-  passes: [removeCallsAndFaults, shorten],
+  passes: [(minimizer) => minimizer.withinShare(0.6, narrowFaults), removeCallsAndFaults, shorten],
   isRuledOut: (candidate, failed) => isPartOf(candidate, failed),
   isSmaller: (found, best) => sizeScore(found) < sizeScore(best),
 }
@@ -75,8 +118,10 @@ export const exactStrategy: MinimizerStrategy = {
 const isPartOf = ({ seed, schedule }: RunRecord, other: RunRecord): boolean => {
   if (seed !== other.seed || !isDeepStrictEqual(schedule.episodes, other.schedule.episodes))
     return false
-  const calls = new Set(other.schedule.calls!.map((call) => JSON.stringify(call)))
-  return schedule.calls!.every((call) => calls.has(JSON.stringify(call)))
+  // While faults are narrowed, the workload still generates the calls.
+  if (!schedule.calls || !other.schedule.calls) return schedule.calls === other.schedule.calls
+  const calls = new Set(other.schedule.calls.map((call) => JSON.stringify(call)))
+  return schedule.calls.every((call) => calls.has(JSON.stringify(call)))
 }
 
 /** The same run with the recorded calls instead of the workload, and with times instead of triggers. */

@@ -80,7 +80,13 @@ export const minimize = async (
   const strategy = isInMemory ? simulationStrategy : slowStrategy
   const system = requirePlugIn('system', catalog.systems, found.run.system)
   const start = (violation: Violation, until: number) =>
-    new Minimizer(withScheduleOnly(violation), strategy, { system, candidates, now, until })
+    new Minimizer(withScheduleOnly(violation), strategy, {
+      system,
+      faults: catalog.faults,
+      candidates,
+      now,
+      until,
+    })
   const announce = (violation: Violation): void =>
     printLine(
       `seed ${violation.run.seed} shows ${violation.anomaly.type} (${describeSize(measureRunSize(violation))}); minimizing`,

@@ -7,6 +7,7 @@
  */
 import type { RunRecord } from '../../../results/run.ts'
 import { MAX_SEED } from '../../../results/run-parameters.ts'
+import type { Fault } from '../../plugin/fault.ts'
 import type { System } from '../../plugin/system.ts'
 import type { Violation } from './violation.ts'
 
@@ -43,6 +44,8 @@ export interface CandidateRunner {
 
 export interface MinimizerOptions {
   readonly system: System
+  /** Absent: no fault narrows its plans. */
+  readonly faults?: ReadonlyMap<string, Fault>
   readonly candidates: CandidateRunner
   /** Returns the current time, ms. No run starts once it has passed `until`. */
   readonly now: () => number
@@ -57,6 +60,7 @@ export class Minimizer {
   /** The default number of seeds with which each candidate is run. */
   seeds = 1
   readonly system: System
+  readonly faults: ReadonlyMap<string, Fault>
   /** The end of the current pass, ms. */
   private until: number
   private readonly candidateMs: number
@@ -69,6 +73,7 @@ export class Minimizer {
   ) {
     this.best = first
     this.system = options.system
+    this.faults = options.faults ?? new Map()
     this.until = options.until
     this.candidateMs = (options.until - options.now()) * (strategy.candidateShare ?? 1)
   }

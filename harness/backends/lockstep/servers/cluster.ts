@@ -34,6 +34,8 @@ import { startInOrder } from './start-order.ts'
 export interface ClusterPlan {
   /** The system's nodes, followed by its helpers. */
   readonly jails: readonly JailPlan[]
+  /** The nodes that may run programs which the user has built. */
+  readonly ownNodes: readonly string[]
   readonly program: ClientProgram
   readonly seed: number
 }
@@ -62,7 +64,7 @@ class ServerCluster {
   constructor(
     private readonly lockstep: Lockstep,
     private readonly request: ClusterRequest,
-    { jails, program, seed }: ClusterPlan,
+    { jails, ownNodes, program, seed }: ClusterPlan,
   ) {
     this.all = jails.map(
       (plan) =>
@@ -82,6 +84,13 @@ class ServerCluster {
     )
     this.nodes = this.all.slice(0, request.system.members(request.nodes).length)
     this.helpers = this.all.slice(this.nodes.length)
+    lockstep.code.watch(
+      this.nodes.map(({ name, jail }) => ({
+        name,
+        isOwn: ownNodes.includes(name),
+        root: jail.root,
+      })),
+    )
     const listPeers = (nodes: readonly ServerNode[]) => nodes.map(({ plan }) => plan.peer)
     const layout = { nodes: listPeers(this.nodes), helpers: listPeers(this.helpers) }
     this.clients = new GuestClients(lockstep, program, layout, {

@@ -12,6 +12,7 @@ import { withSdkOutput } from '../../shared/assertions/sdk-records.ts'
 import { describeEngine, openEngine } from '../../shared/engine/engine.ts'
 import type { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { readVersions } from '../../shared/versions.ts'
+import { COVERAGE_SCRIPT, COVERAGE_SCRIPT_PATH, withCoverageScript } from '../code/node-coverage.ts'
 import { type LockstepRun, lockstepEnvironment } from '../environment.ts'
 import { planProgramSandbox } from '../program-sandbox.ts'
 import { refuseSettings } from '../support.ts'
@@ -51,10 +52,17 @@ export const lockstepServerEnvironment = async (
     const drivers = new Set<string>()
     for (const { packages } of request.system.drivers ?? [])
       drivers.add(await installNpmPackages(packages, request))
+    const jails = await planJails(request)
+    const ownNodes = isUsersOwn ? listOwnNodes(request, jails) : []
     plan = {
       program: { code, drivers: [...drivers], sandbox },
       seed,
-      jails: await planJails(request),
+      jails: jails.map((jail) =>
+        run.controls.coversNode && ownNodes.includes(jail.peer.name)
+          ? addCoverageScript(jail)
+          : jail,
+      ),
+      ownNodes,
     }
   }
   return {
@@ -64,6 +72,23 @@ export const lockstepServerEnvironment = async (
       await (environment.clock as Scheduler).standStill(prepare(request))
       return environment.up(request)
     },
+  }
+}
+
+/** An image from a registry is usually a database. The user's code is in an image that schism builds, or is mounted into one. */
+const listOwnNodes = ({ system }: ClusterRequest, jails: readonly JailPlan[]): readonly string[] =>
+  jails.flatMap(({ peer, spec }) => {
+    const isBuilt = 'build' in (system.imageOf?.(peer) ?? system.image)
+    return isBuilt || spec.settings?.binds?.length ? [peer.name] : []
+  })
+
+const addCoverageScript = ({ spec, files, ...plan }: JailPlan): JailPlan => {
+  const inImage = plan.image.settings.Env?.find((pair) => pair.startsWith('NODE_OPTIONS='))
+  const env = withCoverageScript({ NODE_OPTIONS: inImage?.replace(/.*?=/, '') ?? '', ...spec.env })
+  return {
+    ...plan,
+    spec: { ...spec, env },
+    files: [...files, [COVERAGE_SCRIPT_PATH, COVERAGE_SCRIPT]],
   }
 }
 

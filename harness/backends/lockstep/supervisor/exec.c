@@ -69,6 +69,7 @@ static void edit_auxiliary_vector(Thread *thread, long stack) {
   Elf64_auxv_t entry;
   for (; peek(thread, address, &entry, sizeof entry) && entry.a_type; address += sizeof entry) {
     if (entry.a_type == AT_RANDOM) write_random_bytes(thread, entry.a_un.a_val, AT_RANDOM_SIZE);
+    if (entry.a_type == AT_ENTRY) thread->process->code.entry = entry.a_un.a_val;
     if (entry.a_type != AT_SYSINFO_EHDR) continue;
     entry.a_un.a_val = VDSO_ADDRESS;
     poke(thread, address, &entry, sizeof entry);
@@ -88,6 +89,8 @@ void prepare_program(Thread *thread) {
   await_stop(thread);
   Registers start;
   if (ptrace(PTRACE_GETREGS, thread->tid, 0, &start)) return;
+  thread->process->code = (Code){0};
+  thread->process->has_had_threads = false;
   if (map_clock(thread, start)) edit_auxiliary_vector(thread, start.rsp);
   else give_up(thread, "started a program that cannot map the virtual clock");
   thread->process->segv_action = (SignalAction){0};
@@ -97,4 +100,5 @@ void prepare_program(Thread *thread) {
   remove_timers(thread->process, true);
   remove_request_queues(thread->process);
   end_vfork(thread->tid);
+  notice_program(thread->process);
 }

@@ -44,14 +44,19 @@ static void end_message(void) {
 
 void discard_events(void) { events.size = 0; }
 
-void flush_events(void) {
-  for (size_t sent = 0; sent < events.size;) {
+size_t measure_events(void) { return events.size; }
+
+/* Sends the messages since `measure_events` has returned `start`. The earlier ones still wait. */
+void flush_events_from(size_t start) {
+  for (size_t sent = start; sent < events.size;) {
     ssize_t size = TEMP_FAILURE_RETRY(write(1, events.data + sent, events.size - sent));
     if (size < 0) fail("cannot write to schism");
     sent += size;
   }
-  events.size = 0;
+  events.size = start;
 }
+
+void flush_events(void) { flush_events_from(0); }
 
 #define FIELD(Type, codec, name) write_##codec(out.name);
 #define COMMAND(name, arguments)

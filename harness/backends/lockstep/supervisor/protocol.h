@@ -47,4 +47,6 @@
 /* protocol.c */
 void serve_commands(void);
 void flush_events(void);
+size_t measure_events(void);
+void flush_events_from(size_t start);
 void discard_events(void);

@@ -109,6 +109,8 @@ static bool take_samples(const Thread *thread, Sample *samples) {
     ptrace(PTRACE_SINGLESTEP, thread->tid, 0, 0);
     if (!await_signal(thread, SIGTRAP) || ptrace(PTRACE_GETREGS, thread->tid, 0, &registers))
       return false;
+    /* The thread would go on in the middle of an instruction. */
+    if (has_run_probe(thread, &registers)) return false;
     *sample = (Sample){registers.rip, registers.rsp, hash(0, &registers, sizeof registers)};
   }
   return true;

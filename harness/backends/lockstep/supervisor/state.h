@@ -48,6 +48,14 @@ typedef struct {
   uint64_t handler, flags, restorer, mask;
 } SignalAction;
 
+typedef enum { FOR_PAUSES, FOR_COVERAGE } Purpose;
+
+/* The program of a process, as far as probes need it (probes.c). */
+typedef struct {
+  long entry;                         /* the address of its entry point */
+  const struct PlaceTable *tables[2]; /* by `Purpose`; NULL if it has never had such probes */
+} Code;
+
 typedef struct Process {
   struct Process *next;
   pid_t pid, inner_pid; /* ids.c explains both */
@@ -65,6 +73,8 @@ typedef struct Process {
   long used;            /* its processor time */
   bool is_restored;     /* from a snapshot; or it descends from such a process */
   Bytes lazy_ranges;    /* snapshot/lazy.c */
+  Code code;
+  bool has_had_threads; /* more than one, since its last `execve` */
 } Process;
 
 typedef enum {
@@ -112,6 +122,12 @@ typedef struct {
   long passes, rested; /* since its last system call */
 } Spin;
 
+/* A pause between two instructions (pauses.c). */
+typedef struct {
+  bool is_due; /* the thread has just reached `place`, and must pause there */
+  long place, end;
+} Pause;
+
 typedef struct Thread {
   struct Thread *next;
   pid_t tid, inner_tid;
@@ -140,6 +156,7 @@ typedef struct Thread {
   pid_t vfork_child;
   FifoWait fifo;
   Spin spin;
+  Pause pause;
 
   int signal;           /* to deliver when it continues */
   bool may_have_signal; /* false only if no signal is pending */

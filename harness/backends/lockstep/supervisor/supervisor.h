@@ -199,6 +199,14 @@ bool is_at_loop(const Thread *thread);
 bool count_pass(Thread *thread);
 void look_for_dead_end(Thread *thread, bool is_overdue);
 
+/* probes.c and pauses.c; probes.h has the rest */
+void notice_program(Process *process);
+void notice_thread(Process *process);
+bool meet_probe(Thread *thread, int status);
+bool has_run_probe(const Thread *thread, const Registers *registers);
+void begin_pause(Thread *thread);
+bool continue_pauses(Thread *thread);
+
 /* differences.c */
 #define DIFFERS(name) DIFFERENCE_##name
 #define REFUSED_CALL(name, argument_count, difference)

@@ -33,6 +33,7 @@ static Process *add_process(pid_t pid, const Process *parent, Tree *tree) {
   process->is_restored = parent && parent->is_restored;
   if (parent) process->segv_action = parent->segv_action;
   if (parent) process->program = parent->program;
+  if (parent) process->code = parent->code;
   process->pidfd = syscall(SYS_pidfd_open, pid, 0);
   if (process->pidfd < 0) fail("cannot open a pidfd, which needs Linux 5.6");
   return processes = process;

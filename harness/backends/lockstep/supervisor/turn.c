@@ -71,7 +71,9 @@ static bool enter_call(Thread *thread) {
 static void adopt_child(Thread *parent, bool is_vfork) {
   unsigned long tid;
   if (ptrace(PTRACE_GETEVENTMSG, parent->tid, 0, &tid)) return;
-  await_stop(add_thread(tid, parent, parent->process->tree));
+  Thread *child = add_thread(tid, parent, parent->process->tree);
+  await_stop(child);
+  if (child->process == parent->process) notice_thread(parent->process);
   enforce_thread_limits(parent);
   if (!is_vfork || parent->state == DEAD) return;
   parent->state = WAITS_FOR_VFORK;
@@ -118,16 +120,25 @@ static bool resume(Thread *thread) {
   avoid_dead_ends(thread);
   *shared_clock = *clock_page;
   forget_target();
-  ptrace(PTRACE_CONT, thread->tid, 0, thread->signal);
-  thread->signal = 0;
   thread->runs_freely = true;
-  int status = await_stop(thread);
-  if (thread->process->is_restored) status = pass_memory_calls(thread, status);
+  int status;
+  /* A probe without a pause must not even end the turn, or it would change the run. */
+  do {
+    ptrace(PTRACE_CONT, thread->tid, 0, thread->signal);
+    thread->signal = 0;
+    status = await_stop(thread);
+    if (thread->process->is_restored) status = pass_memory_calls(thread, status);
+  } while (meet_probe(thread, status) && !thread->pause.is_due);
   thread->runs_freely = false;
   stops++;
   read_shared_clock(thread);
   if (thread->state == DEAD) return false;
   ptrace(PTRACE_GETREGS, thread->tid, 0, &thread->registers);
+  if (thread->pause.is_due) {
+    count_step(thread, "pause");
+    begin_pause(thread);
+    return true;
+  }
   int event = status >> 16;
   if (event == PTRACE_EVENT_SECCOMP) return enter_call(thread);
   if (event == PTRACE_EVENT_EXEC) prepare_program(thread);
@@ -141,6 +152,7 @@ void take_turn(Thread *thread) {
   select_node_clock(thread->process->tree->node);
   thread->is_urgent = false;
   thread->yields = false;
+  if (continue_pauses(thread)) return;
   long end = now() + MAX_TURN_TIME;
   /*
    * A turn ends before a handler runs, never after: another thread could invalidate what the
