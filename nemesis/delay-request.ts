@@ -26,7 +26,7 @@ export default defineFault<RequestPlan, Hit, 'requests'>({
       from === CLIENTS
         ? [toPoint('delayed past a timeout', 2, DELAYS_S.usual)]
         : [
-            { ...toPoint('delayed', 0, DELAYS_S.brief), isHold: true },
+            toPoint('delayed', 0.25, DELAYS_S.brief, 0.3),
             toPoint('delayed past a timeout', 1, DELAYS_S.usual),
           ],
     ),

@@ -25,7 +25,7 @@ export default defineFault<RequestPlan, Hit, 'requests' | 'reset'>({
     listDistinctRequests(run, 'request')
       .filter(({ from }) => from !== CLIENTS)
       .filter(({ actsAt }) => run.calls.some(({ at, endS }) => at < actsAt && actsAt < endS))
-      .map(({ toPoint }) => toPoint('with a client that hangs up', 0, 0)),
+      .map(({ toPoint }) => toPoint('with a client that hangs up', 0.35, 0)),
   async inject(cluster, plan) {
     const injection = await trapRequest(cluster, NAME, plan, { part: 'request', action: 'pass' })
     const links = listEndpoints(cluster).map(({ name }) => ({ from: CLIENTS, to: name }))

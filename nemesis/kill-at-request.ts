@@ -33,7 +33,7 @@ export default defineFault<z.infer<typeof schema>, Hit, 'requests' | 'processes'
     const isNode = (name: string) => run.topology.members.some((member) => member.name === name)
     const senders = listDistinctRequests(run, 'request')
       .filter(({ from }) => isNode(from))
-      .map(({ toPoint }) => ['sender', toPoint('with a kill of the sender', 1, DOWN_S)] as const)
+      .map(({ toPoint }) => ['sender', toPoint('with a kill of the sender', 0.7, DOWN_S)] as const)
     const receivers = listDistinctRequests(run, 'answer')
       .filter(({ to }) => isNode(to))
       .map(

@@ -19,7 +19,7 @@ export default defineFault<RequestPlan, Hit, 'requests'>({
   needs: ['requests'],
   listPoints: (run) =>
     listDistinctRequests(run, 'request').map(({ from, toPoint }) =>
-      toPoint('lost', from === CLIENTS ? 2 : 0, 0),
+      toPoint('lost', from === CLIENTS ? 2 : 0.15, 0),
     ),
   inject: (cluster, plan) => trapRequest(cluster, NAME, plan, { part: 'request', action: 'lose' }),
   observe: async (_, { done }) => describeHit(done, (request) => `lost ${request}`),

@@ -56,7 +56,10 @@ export interface Job {
   readonly keep: 'always' | 'unless-valid' | 'never'
   /** The command that repeats the run; absent: `schism replay` with its folder. */
   readonly command?: string
-  /** Marks a run of a search: the result includes `activity`, containers are reused where that is safe, and runs on virtual time share their beginning. */
+  /**
+   * Marks a run of a search: the result includes `activity`, containers are reused where that is safe, and runs on virtual time
+   * share their beginning.
+   */
   readonly isSearch?: boolean
   /** Under the supervisor: the run uses no snapshot of an earlier run, and leaves none. */
   readonly startsAnew?: boolean

@@ -109,6 +109,11 @@ export interface FaultPoint<P extends Json = Json> {
   readonly plan: P
   /** When the fault acts, if the episode first waits for that; s. */
   readonly actsAt?: number
-  /** Set if the fault only holds something back until the episode ends. The search then also makes a second call meanwhile. */
-  readonly isHold?: true
+  /**
+   * Set if the fault only holds something back until the episode ends. The search then also makes a second call meanwhile, and
+   * this is the rank of such a run.
+   */
+  readonly pairRank?: number
+  /** Places of one family are much alike. The search tries the first of each family before the others. */
+  readonly family?: string
 }

@@ -31,8 +31,8 @@ const MAX_ANSWERS = 3
  * The last requests on a link come first, because a call has done little before its first ones. So the links also take turns, and
  * the one request to a payment provider does not wait for forty to a database.
  */
-const RANK_PER_REQUEST = 0.02
-const MAX_RANK_OF_ORDER = 0.5
+const RANK_PER_REQUEST = 0.01
+const MAX_RANK_OF_ORDER = 0.3
 
 const end = z.string().min(1).exactOptional()
 
@@ -94,8 +94,11 @@ export const sharedRequestFaultFields = {
 export interface DistinctRequest extends SentRequest {
   /** When it or its answer was sent, s. */
   readonly actsAt: number
-  /** Returns the point of an episode that acts there, and ends `lengthS` later. */
-  toPoint(way: string, rank: FaultPoint['rank'], lengthS: number): FaultPoint<RequestPlan>
+  /**
+   * Returns the point of an episode that acts there, and ends `lengthS` later. The ranks are those of the way to fail, and
+   * the point adds that of its place.
+   */
+  toPoint(way: string, rank: number, lengthS: number, pairRank?: number): FaultPoint<RequestPlan>
 }
 
 /** Lists the first request of each kind. Nodes of one service or role count as one. */
@@ -139,11 +142,15 @@ export const listDistinctRequests = (
       other.words.startsWith(request.words)
     const nth = 1 + requests.slice(0, index).filter(counts).length
     const plan = { from, to, request: request.words, nth }
-    const toPoint: DistinctRequest['toPoint'] = (way, rank, lengthS) => ({
+    const findRank = (): number =>
+      Math.min(MAX_RANK_OF_ORDER, RANK_PER_REQUEST * (totals.get(link)! - number))
+    const toPoint: DistinctRequest['toPoint'] = (way, rank, lengthS, pairRank) => ({
       unit: 'kind of request',
       place,
+      family: kind,
       way,
-      rank: rank + Math.min(MAX_RANK_OF_ORDER, RANK_PER_REQUEST * (totals.get(link)! - number)),
+      rank: rank + findRank(),
+      ...(pairRank !== undefined && { pairRank: pairRank + findRank() }),
       at,
       for: lengthS === 0 ? actsAt - at : Math.ceil(1e4 * (actsAt - at + lengthS)) / 1e4,
       plan,

@@ -149,7 +149,8 @@ const needsAnswer = (
     const heldMs = measureHeldMs(answers, (one) => settling.holds(one, actions))
     const watchedMs = (last.invoke.time - answers[0]!.invoke.time) / 1e6
     // Only a call that was made can take effect again.
-    const mayBreakLate = settling.isDecided !== undefined && actions.some(({ invoke }) => judged.includes(invoke.f))
+    const mayBreakLate =
+      settling.isDecided !== undefined && actions.some(({ invoke }) => judged.includes(invoke.f))
     if (heldMs !== undefined)
       return heldMs < Math.min(STABLE_MS, settleMs) || (mayBreakLate && watchedMs < settleMs)
     const { progress = (value) => value } = settling

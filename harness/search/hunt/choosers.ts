@@ -45,7 +45,7 @@ export const withSweep = (
   state: ChooserState,
 ): RunChooser => {
   if (listSweptFaults(hunt, catalog).size === 0) return chooser
-  const sweep = new Sweep(hunt, catalog, () => takeSeed(state))
+  const sweep = new Sweep(hunt, catalog, state.nextSeed)
   const isReplicated = catalog.systems.get(hunt.system)!.primaries !== undefined
   const aloneUntil =
     monotonicMs() + budgetMs * HEAD_START[isReplicated ? 'replicated' : 'application']

@@ -126,10 +126,13 @@ export class Search {
     return this.tally.conclude(reasons, expect, this.fullRuns.runs > 0 ? this.fullRuns : undefined)
   }
 
-  /** A branch continues from a snapshot, and keeps no files. Any other result than a valid one counts only if a run from the start has it too. */
+  /** A branch continues from a snapshot, and keeps no files. A violation or an error counts only if a run from the start has it too. */
   private async executeBranch(job: Job): Promise<RunResult> {
     const { executor, signal } = this.options
-    const result = await executor.run({ ...job, keep: 'never', isRecorded: true, startsAnew: false }, signal)
+    const result = await executor.run(
+      { ...job, keep: 'never', isRecorded: true, startsAnew: false },
+      signal,
+    )
     if (!['violation', 'error'].includes(result.verdict.outcome)) return result
     const { recording } = result
     return { ...(await executor.run(job, signal)), ...(recording && { recording }) }

@@ -69,6 +69,10 @@ export class Agenda {
     this.goals.get(nameGoal(goal))!.isCovered = true
   }
 
+  get hasGoals(): boolean {
+    return this.goals.size > 0
+  }
+
   /** Whether any task has had this goal. */
   has(goal: Goal): boolean {
     return this.goals.has(nameGoal(goal))
@@ -88,8 +92,7 @@ export class Agenda {
 
   private findFirst(): readonly [string, Task] | undefined {
     let first: readonly [string, Task] | undefined
-    for (const entry of this.waiting)
-      if (rankOf(entry[1]) < rankOf(first?.[1])) first = entry
+    for (const entry of this.waiting) if (rankOf(entry[1]) < rankOf(first?.[1])) first = entry
     return first
   }
 }

@@ -7,13 +7,13 @@ import type { RecordedOperation } from '../../plugin/recording.ts'
 import { findSetupCalls } from '../minimize/reductions.ts'
 import {
   findBorrowedFields,
-  type SampledCall,
   isRepeat,
   listLeaves,
   listOrigins,
   listTraits,
   RELATED,
   replaceLeaves,
+  type SampledCall,
   scoreRelation,
 } from './relations.ts'
 
@@ -182,7 +182,10 @@ const listFeatures = ({ before, call, rivals }: CallSet): Map<string, number> =>
  * has them already.
  * @param seen the calls of a run of this set
  */
-export const rebindResults = (set: CallSet, seen: readonly RecordedOperation[]): CallSet | undefined => {
+export const rebindResults = (
+  set: CallSet,
+  seen: readonly RecordedOperation[],
+): CallSet | undefined => {
   const earlier = [...set.before, set.call]
   const all = [...earlier, ...set.rivals.map(({ call }) => call), ...set.after]
   for (const [place, origin] of earlier.entries()) {

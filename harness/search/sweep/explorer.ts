@@ -30,6 +30,10 @@ const WATCH_S = { usual: 3, longest: 12 }
 const HOLD_S = { brief: 0.3, long: 6 }
 /** The rival begins this long before a long hold ends, s. */
 const LATE_RIVAL_S = 1
+/** Sets up to this rank differ so much that each gets its probe, whatever the others have found. */
+const LIKELY_NEW_RANK = 0.2
+/** A probe without a new family of places counts as a run of this length, s. */
+const VAIN_PROBE_S = 25
 const MAX_FAULTS = 2
 /** How often a set may be changed because it did not do what it did in the sample. */
 const MAX_REPAIRS = 4
@@ -46,6 +50,8 @@ const PENALTY = {
   repeated: 1.2,
   /** A read that fails seldom does harm. */
   read: 0.9,
+  /** For each earlier place of its family. */
+  relative: 0.3,
   secondFault: 1.3,
   unrelatedRival: 1.5,
   readingRival: 0.8,
@@ -79,6 +85,9 @@ export class Explorer {
   /** The places that a run without calls has, and those that any run has had. */
   private readonly background = new Set<string>()
   private readonly known = new Set<string>()
+  private readonly families = new Map<string, readonly string[]>()
+  /** Probes that find no new place put the remaining ones back. */
+  private readonly probes = new Lane()
   private readonly lanes = new Map<string, Lane>()
   /** The goals that this configuration has had first. */
   private readonly own = new Set<string>()
@@ -117,6 +126,7 @@ export class Explorer {
   private addProbe(probe: Probe): void {
     this.options.agenda.add({
       rank: this.options.rank + probe.rank + PENALTY.probe,
+      ...(probe.rank > LIKELY_NEW_RANK && { lane: this.probes }),
       plan: () => this.planRun(probe.script, probe.untilS),
       learn: ({ recording, verdict }) => {
         if (recording && verdict.outcome !== 'violation') this.learnProbe(probe, recording)
@@ -140,13 +150,24 @@ export class Explorer {
       this.addProbe({ ...probe, untilS: untilS + watchedS })
     for (const { place } of this.listPoints(recording, script, Infinity)) this.known.add(place)
     if (script.calls.length === 0) for (const { place } of points) this.background.add(place)
+    const families = this.families.size
     for (const point of points) {
       const isBackground = this.background.has(point.place)
-      const rank = Math.max(0, probe.rank) + (isBackground ? PENALTY.background : 0)
+      const rank =
+        Math.max(0, probe.rank) + (isBackground ? PENALTY.background : this.findRankInFamily(point))
       const isInRead = set !== undefined && !isBackground && this.sample!.isRead(set.call)
       this.addBranch(script, point, rank + (isInRead ? PENALTY.read : 0))
-      if (set && point.isHold) this.addPairs(set, point, rank, isBackground)
+      if (set && point.pairRank !== undefined)
+        this.addPairs(set, point, rank + point.pairRank, isBackground)
     }
+    if (probe.rank > LIKELY_NEW_RANK && this.families.size === families)
+      this.probes.spentS += VAIN_PROBE_S
+  }
+
+  private findRankInFamily({ place, family = place }: Point): number {
+    const places = this.families.get(family) ?? []
+    if (!places.includes(place)) this.families.set(family, [...places, place])
+    return PENALTY.relative * this.families.get(family)!.indexOf(place)
   }
 
   /** Returns a better set if this one has not done what its calls did in the sample. */
@@ -205,7 +226,7 @@ export class Explorer {
         const first = isBackground ? 'background work' : set.call.f
         const place = [first, rival.f, point.fault, point.place, isLong].join('\n')
         const goal = { unit: 'order of two calls', place, way: `${first} and ${rival.f}` }
-        this.addGoal(goal, pair, rank + findRankOfPlace(point) + penalty)
+        this.addGoal(goal, pair, rank + penalty)
       }
   }
 
@@ -216,7 +237,11 @@ export class Explorer {
     learn?: (seen: Recording) => void,
   ): void {
     const { agenda, sample } = this.options
-    const kind = [script.calls.map(({ f }) => f), script.calls[0]?.key, script.episodes.length].join()
+    const kind = [
+      script.calls.map(({ f }) => f),
+      script.calls[0]?.key,
+      script.episodes.length,
+    ].join()
     const lane = this.lanes.get(kind) ?? new Lane()
     this.lanes.set(kind, lane)
     const name = nameGoal(goal)
@@ -256,9 +281,6 @@ export class Explorer {
     return planRun({ ...sample, ...toSchedule(script, endS), lenientFaults: true }, catalog)
   }
 }
-
-/** The whole part of a rank is for the way to fail, and the rest is for the place. */
-const findRankOfPlace = ({ rank }: Point): number => rank % 1
 
 const toEpisode = ({ at, for: length, fault, plan }: Point): PlannedEpisode => ({
   at,

@@ -65,18 +65,24 @@ export const findBorrowedFields = (calls: readonly RecordedOperation[]): readonl
     listLeaves(value).map((leaf) => ({
       ...leaf,
       f,
-      isReturned: calls.some((other, place) => other.f !== f && other.endS <= at && returned[place]!.has(leaf.value)),
+      isReturned: calls.some(
+        (other, place) => other.f !== f && other.endS <= at && returned[place]!.has(leaf.value),
+      ),
     })),
   )
   const isBorrowed = (f: string, path: string): boolean => {
     const all = uses.filter((use) => use.f === f && use.path === path)
     const values = all.flatMap(({ isReturned, value }) => (isReturned ? [value] : []))
-    const isVaried = typeof values[0] === 'string' || new Set(values).size >= Math.min(BORROWING.values, all.length)
+    const isVaried =
+      typeof values[0] === 'string' ||
+      new Set(values).size >= Math.min(BORROWING.values, all.length)
     return isVaried && values.length >= BORROWING.share * all.length
   }
   return calls.map((call) => ({
     ...call,
-    borrowed: listLeaves(call.value).flatMap(({ path }) => (isBorrowed(call.f, path) ? [path] : [])),
+    borrowed: listLeaves(call.value).flatMap(({ path }) =>
+      isBorrowed(call.f, path) ? [path] : [],
+    ),
   }))
 }
 

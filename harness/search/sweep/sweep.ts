@@ -2,8 +2,10 @@
  * The systematic search of a hunt on virtual time. It chooses configurations, and lets an `Explorer` search each. All their runs
  * wait in one agenda, so that the likeliest come first whatever the budget.
  */
+
 import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
+import { MAX_SEED } from '../../../results/run-parameters.ts'
 import { backends } from '../../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
@@ -48,11 +50,11 @@ export class Sweep {
   private readonly configurations = new Set<string>()
   private hasNewConfigurations = true
 
-  /** @param takeSeed returns a seed that no other run of the hunt has */
+  /** @param seed that of the first configuration. The others have the next ones */
   constructor(
     private readonly hunt: Hunt,
     private readonly catalog: Catalog,
-    private readonly takeSeed: () => number,
+    private readonly seed: number,
   ) {
     this.system = requirePlugIn('system', catalog.systems, hunt.system)
     this.variety = new Variety(hunt, catalog)
@@ -60,11 +62,14 @@ export class Sweep {
 
   /** The rank of the next run: 0 for the likeliest faults, 2 for those that seldom find a bug, and infinite if there is none. */
   get rank(): number {
-    const isDue = (): boolean =>
-      this.configurations.size * CONFIGURATION_RANK < this.agenda.rank &&
+    const { configurations, agenda, running } = this
+    const isDue =
+      configurations.size * CONFIGURATION_RANK < agenda.rank &&
       // A run that is under way may add better ones.
-      (this.running.size === 0 || Number.isFinite(this.agenda.rank))
-    if (this.hasNewConfigurations && isDue()) this.addConfiguration()
+      (running.size === 0 || Number.isFinite(agenda.rank))
+    // If the first configuration offers no place for a fault, the others will not either.
+    if (this.hasNewConfigurations && isDue && (configurations.size === 0 || agenda.hasGoals))
+      this.addConfiguration()
     return this.agenda.rank
   }
 
@@ -94,7 +99,7 @@ export class Sweep {
 
   private addConfiguration(): void {
     const { hunt, catalog, agenda, configurations, system } = this
-    const seed = this.takeSeed()
+    const seed = (this.seed + configurations.size) % (MAX_SEED + 1)
     const workload = this.variety.chooseWorkload()
     const options = this.variety.chooseOptions(workload, seed)
     const rank = configurations.size * CONFIGURATION_RANK

@@ -37,12 +37,21 @@ const talk = (client: string, trap?: Partial<RequestTrap>, isRecorded = true) =>
     const requests = new SupervisedRequests({ supervisor, clock, record }, names)
     const python = (code: string): string => `exec python3 -S -c '${code}'`
     const outputs = Promise.all([run('a', python(CLIENT + client)), run('b', python(SERVER))])
-    const usual = { from: ['a'], to: ['b'], prefix: '', nth: 1, part: 'request', action: 'lose' } as const
+    const usual = {
+      from: ['a'],
+      to: ['b'],
+      prefix: '',
+      nth: 1,
+      part: 'request',
+      action: 'lose',
+    } as const
     const hit = trap && (await requests.trap('test', { ...usual, ...trap }, 1000))
     await sleep(clock, seconds(2))
     await requests.release('test')
     const [sender, receiver] = await outputs
-    const sent = events.flatMap((one) => (one.type === 'request' ? `${one.from}: ${one.words}` : []))
+    const sent = events.flatMap((one) =>
+      one.type === 'request' ? `${one.from}: ${one.words}` : [],
+    )
     return { sender, receiver, hit, sent, digest: supervisor.digest }
   })
 

@@ -1,5 +1,5 @@
 /** Records the requests between jails, and sets traps for them (`supervisor/traps.c`). */
-import { milliseconds } from '../../../base/clock.ts'
+import { type Clock, milliseconds } from '../../../base/clock.ts'
 import type { Requests, RequestTrap, SentRequest } from '../../../plugin/capabilities/requests.ts'
 import type { Lockstep } from '../environment.ts'
 
@@ -13,7 +13,7 @@ export class SupervisedRequests implements Requests {
 
   /** @param names the jails in the order of their indexes, including `clients` */
   constructor(
-    private readonly lockstep: Pick<Lockstep, 'supervisor' | 'clock' | 'record'>,
+    private readonly lockstep: Pick<Lockstep, 'supervisor' | 'record'> & { readonly clock: Clock },
     private readonly names: readonly string[],
   ) {
     const { supervisor, clock, record } = lockstep
