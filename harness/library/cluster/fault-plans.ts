@@ -67,14 +67,32 @@ export interface FaultPlans {
   /** Kills nodes just before their n-th write, fsync or send (only --backend lockstep). */
   readonly 'crash-at-call': {
     readonly targets: Targets
-    readonly call: 'write' | 'fsync' | 'send' | 'any'
+    readonly call: 'write' | 'fsync' | 'send' | 'any' | 'sync-end'
     readonly nth: number
+    readonly caller?: string
     readonly losesUnsynced?: true
+    readonly keeps?: {
+    }
+    readonly duringRecovery?: true
   }
   /** Kills and restarts nodes repeatedly. */
   readonly 'crash-loop': {
     readonly targets: Targets
     readonly periodMs?: number
+  }
+  /** Holds the answer to one chosen request until the episode ends (only --backend lockstep). */
+  readonly 'delay-answer': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+  }
+  /** Holds one chosen request until the episode ends (only --backend lockstep). */
+  readonly 'delay-request': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
   }
   /** Makes every disk access fail with an I/O error (EIO). */
   readonly 'disk-error': {
@@ -113,19 +131,50 @@ export interface FaultPlans {
     readonly count: number
     readonly force?: true
   }
+  /** Resets the clients’ connections when a node sends one chosen request (only --backend lockstep). */
+  readonly 'hang-up': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+  }
   /** Holds the thread that makes a node’s n-th system call (only --backend lockstep). */
   readonly 'hold-thread': {
     readonly targets: Targets
     readonly call: 'write' | 'fsync' | 'send' | 'any'
     readonly nth: number
   }
+  /** Kills the sender or the receiver of one chosen request (only --backend lockstep). */
+  readonly 'kill-at-request': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+    readonly victim: 'sender' | 'receiver'
+  }
   /** Kills processes (SIGKILL) and restarts them with their data. */
   readonly kill: {
     readonly targets: Targets
   }
+  /** Drops the answer to one chosen request and resets its connection (only --backend lockstep). */
+  readonly 'lose-answer': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+  }
+  /** Drops one chosen request and resets its connection (only --backend lockstep). */
+  readonly 'lose-request': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+  }
   /** Simulates a power failure: kills nodes and discards data that was not synced to disk. */
   readonly 'lose-unsynced': {
     readonly targets: Targets
+    readonly keeps?: {
+    }
   }
   /** Drops network packets, single ones or in bursts. */
   readonly loss: {
@@ -196,6 +245,12 @@ export interface FaultPlans {
   readonly pause: {
     readonly targets: Targets
     readonly process?: string
+  }
+  /** Pauses threads of Go, C or Rust between two instructions (only --backend lockstep). */
+  readonly preempt: {
+    readonly targets: Targets
+    readonly ms: number
+    readonly places?: readonly string[]
   }
   /** Reorders network packets. */
   readonly reorder: {

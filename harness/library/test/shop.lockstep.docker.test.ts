@@ -22,18 +22,15 @@ test('the test file has at most 60 lines', () => {
   expect(readFileSync(join(folder, 'shop.schism.js'), 'utf8').split('\n').length).toBeLessThan(61)
 })
 
-/** The race of the cache needs luck: about every second run shows it. */
-const MAX_SEEDS = 10
-
 test.each(SHOP_MISTAKES)(
-  '$bug breaks the invariant that $invariant',
-  async ({ bug, fault, invariant }) => {
-    const words = `test --backend lockstep --time-limit 6 --rate 100 --faults ${fault} -o settle=3s`
-    let result = await schism(bug, `${words} --seed 1`)
-    for (let seed = 2; seed <= MAX_SEEDS && result.exitCode === 0; seed++)
-      result = await schism(bug, `${words} --seed ${seed}`)
-    const headline = new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`)
-    expect(result.stdout.replaceAll(/\s+/g, ' '), result.all).toMatch(headline)
+  'a hunt finds that $bug breaks the invariant that $invariant',
+  async ({ bug, invariant }) => {
+    // With one job, the runs come in the same order on every machine. The budget only allows for a slow one.
+    const { stdout, all } = await schism(bug, 'hunt --jobs 1 --budget 1h --shrink 1ms -o settle=3s')
+    const output = stdout.replaceAll(/\s+/g, ' ')
+    expect(output, all).toMatch(new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`))
+    expect(output).toMatch(/minimized: [1-5] operations?, 1 fault episode, .* exact: 2 of 2/)
+    expect(output).toMatch(/the request "\w.*" from (api|worker) to \w+/)
   },
 )
 

@@ -1,0 +1,112 @@
+/** The systematic search with the real faults, on a made-up worker whose requests a function lists. */
+import { expect, test } from 'vitest'
+import type { RunRecord } from '../../../results/run.ts'
+import { lockstepBackend } from '../../backends/lockstep/backend.ts'
+import { loadCatalog } from '../../base/catalog.ts'
+import type { RunResult } from '../../executor/executor.ts'
+import type { Recording } from '../../plugin/recording.ts'
+import type { Hunt } from '../hunt/draw.ts'
+import { describeSweep, listSweptFaults, Sweep } from './sweep.ts'
+
+const catalog = await loadCatalog()
+const hunt: Hunt = {
+  system: 'dbos',
+  backend: 'lockstep',
+  timeLimitS: 20,
+  options: { stages: '2' },
+  abilities: lockstepBackend.listAbilities({}),
+}
+
+const START = { f: 'start', key: 0, value: { stages: ['step'] } }
+const SAMPLE = [0, 1].map((thread) => ({ ...START, thread, at: 0.1 + thread }))
+
+const describeFaults = ({ schedule }: RunRecord): string =>
+  schedule.episodes.map(({ fault, plan }) => `${fault} ${Object(plan).request}`).join(' + ')
+
+/** The worker polls once. Each call reads and writes, and the worker retries a write whose answer was lost. */
+const record = (run: RunRecord): Recording => {
+  const calls = run.schedule.calls ?? SAMPLE
+  const retries = describeFaults(run).startsWith('lose-answer WRITE')
+  const sent = [
+    ...calls.flatMap(({ at }) =>
+      ['READ', 'WRITE', ...(retries ? ['RETRY'] : [])].map((words, nth) => ({
+        words,
+        at: at + (nth + 1) / 1000,
+      })),
+    ),
+    { words: 'POLL', at: 1.5 },
+  ]
+  return {
+    calls: calls.map((call) => ({ ...call, endS: call.at + 0.01, outcome: 'ok', result: null })),
+    events: sent.flatMap(({ words, at }, number) => [
+      { type: 'request', number, from: 'w1', to: 'p1', words, at } as const,
+      { type: 'answer', number, words: 'done', at: at + 0.0005 } as const,
+    ]),
+  }
+}
+
+const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true) => {
+  const sweep = new Sweep({ ...hunt, faults }, catalog, 1)
+  const runs: RunRecord[] = []
+  for (let run = sweep.next(); run !== undefined; run = sweep.next()) {
+    runs.push(run)
+    const activity = { faults: { any: takesEffect(run) ? run.schedule.episodes.length : 0 } }
+    const verdict = { valid: true, outcome: 'valid' }
+    sweep.learn(run, { verdict, activity, recording: record(run) } as unknown as RunResult)
+  }
+  return {
+    runs: runs.filter(({ schedule }) => schedule.episodes.length > 0),
+    lines: describeSweep(sweep.measure()),
+  }
+}
+
+test('each distinct request is lost once, the last one of a call first, and background work last', () => {
+  const { runs, lines } = search(['lose-request'])
+  expect(runs.map(describeFaults)).toEqual([
+    'lose-request WRITE',
+    'lose-request READ',
+    'lose-request POLL',
+  ])
+  expect(runs.map(({ schedule }) => schedule.calls!.length).slice(0, 2)).toEqual([1, 1])
+  expect(lines).toEqual(['  3 kinds of requests: 3 lost; all done'])
+})
+
+test('a request that only a fault reveals gets a second fault', () => {
+  const faults = search(['lose-answer']).runs.map(describeFaults)
+  expect(faults.filter((one) => one.includes('+'))).toEqual([
+    'lose-answer WRITE + lose-answer RETRY',
+  ])
+})
+
+test('a second call runs while the first one waits for each of its answers', () => {
+  const pairs = search(['delay-answer']).runs.filter(
+    ({ schedule }) => new Set(schedule.calls!.map(({ thread }) => thread)).size === 2,
+  )
+  expect(pairs.map(describeFaults)).toEqual(
+    expect.arrayContaining(['delay-answer READ', 'delay-answer WRITE']),
+  )
+  for (const {
+    schedule: {
+      calls,
+      episodes: [held],
+    },
+  } of pairs) {
+    expect(calls![1]!.at).toBeGreaterThan(calls![0]!.at + 0.002)
+    expect(calls![1]!.at + 0.1).toBeLessThan(held!.at! + held!.for)
+  }
+})
+
+test('a run whose fault had no effect covers nothing', () => {
+  const { lines } = search(['lose-request'], (run) => !describeFaults(run).includes('READ'))
+  expect(lines).toEqual(['  3 kinds of requests: 2 lost; 1 run left'])
+})
+
+test('there is no systematic search in containers, with a schedule, or with other faults', () => {
+  expect([...listSweptFaults(hunt, catalog).keys()]).toContain('lose-answer')
+  for (const other of [
+    { backend: 'docker' },
+    { faultIntervalS: 2 },
+    { faults: ['partition'] },
+  ] as const)
+    expect(listSweptFaults({ ...hunt, ...other }, catalog).size).toBe(0)
+})
