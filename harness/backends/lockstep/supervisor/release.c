@@ -5,7 +5,8 @@
 #include "supervisor.h"
 
 /*
- * Leaves every thread stopped and untraced, and lists the processes. No process tree can run again.
+ * Leaves every thread stopped and untraced, and lists the processes. Only a restore lets the run go
+ * on.
  */
 void release_trees(void) {
   FOR_EACH(Tree, tree, trees) tree->is_paused = true;

@@ -38,9 +38,9 @@ static void finish_connection(Object *end, Object *closed) {
   Object *other = end->socket->other ?: closed;
   send_unread(end->fd, other);
   send_unread(other->fd, end);
+  if (end->socket->has_stopped_sending) shutdown(end->fd, SHUT_WR);
   if (other == closed) close(closed->fd);
   else if (other->socket->has_stopped_sending) shutdown(other->fd, SHUT_WR);
-  if (end->socket->has_stopped_sending) shutdown(end->fd, SHUT_WR);
 }
 
 /* It matters only to a client that has yet to learn the result of its `connect`. */
@@ -131,6 +131,7 @@ static void restore_single(Object *object) {
 }
 
 static bool is_connection(const Socket *socket) {
+  if (socket->has_ended) return true;
   return socket->state != TCP_LISTEN && socket->state != TCP_CLOSE && socket->state != TCP_SYN_SENT;
 }
 

@@ -6,6 +6,9 @@
 #include "snapshot.h"
 #include <sys/xattr.h>
 
+#ifndef STATX_ATTR_MOUNT_ROOT
+#define STATX_ATTR_MOUNT_ROOT 0x2000
+#endif
 #define MAX_DEPTH 100
 /* Each batch of a listing is sorted (listing.c), and no program reads smaller batches than this. */
 #define NAMES_PER_BATCH 32

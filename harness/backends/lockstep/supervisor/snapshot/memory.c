@@ -189,10 +189,14 @@ void clear_memory(pid_t pid, const Memory *memory) {
   run_script(&script);
 }
 
-/* The other pages are copied at once, because a mapping of the store would behave differently. */
+/*
+ * The other pages are copied at once, because a mapping of the store would behave differently. The
+ * changed pages of a read-only file are relocated tables, which no program drops or moves.
+ */
 static bool is_lazy(const Mapping *mapping) {
-  return mapping->kind == ANONYMOUS && !(mapping->flags & MAP_GROWSDOWN) && !mapping->key &&
-         !mapping->is_wiped_on_fork;
+  if (mapping->key) return false;
+  if (mapping->kind != ANONYMOUS) return mapping->protection == PROT_READ;
+  return !(mapping->flags & MAP_GROWSDOWN) && !mapping->is_wiped_on_fork;
 }
 
 /* The process has the store as descriptor 0, and its files after it. */

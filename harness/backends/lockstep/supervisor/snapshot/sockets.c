@@ -7,6 +7,9 @@
 #include <netinet/udp.h>
 #include <sys/ioctl.h>
 
+#ifndef UDP_GRO
+#define UDP_GRO 104
+#endif
 #define SEND_SHUTDOWN 2
 
 static const int options[][2] = {
@@ -86,8 +89,12 @@ static void save_tcp(Object *object, short events) {
   case TCP_LISTEN:
   case TCP_SYN_SENT: return;
   case TCP_CLOSE:
-    if (events & POLLRDHUP) refuse("a socket is open after the end of its connection");
-    return;
+    if (!(events & POLLRDHUP)) return;
+    /* Once the program has seen its error, a connection that was reset is like one that has ended.
+     */
+    if (!socket->peer.size) return refuse("a socket is open after a failed attempt to connect");
+    socket->has_ended = socket->has_stopped_sending = true;
+    return save_unread(object);
   case TCP_ESTABLISHED:
   case TCP_CLOSE_WAIT:
   case TCP_FIN_WAIT2:
@@ -213,6 +220,7 @@ static bool is_same_endpoint(const Address *first, const Address *second) {
 static bool is_other_end(const Object *end, const Object *other) {
   const Socket *a = end->socket, *b = other->socket;
   if (a->domain == AF_UNIX || b->domain == AF_UNIX) return a->peer_inode == other->status.st_ino;
+  if (a->has_ended || b->has_ended) return false;
   return a->node == b->node && a->protocol == IPPROTO_TCP && b->protocol == IPPROTO_TCP &&
          a->peer.size && b->peer.size && is_same_endpoint(&a->own, &b->peer) &&
          is_same_endpoint(&a->peer, &b->own);

@@ -24,7 +24,7 @@ struct Socket {
   int domain, type, protocol;
   int state; /* as for TCP */
   int backlog;
-  bool has_stopped_sending;
+  bool has_stopped_sending, has_ended;
   Address own, peer;
   ino_t peer_inode; /* of a Unix socket */
   Object *other;    /* the other end, unless that is closed */

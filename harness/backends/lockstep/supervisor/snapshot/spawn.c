@@ -3,9 +3,13 @@
  * runs its old executable, so that the kernel lays out its memory as before, and then unmaps it.
  */
 #include "snapshot.h"
-#include <linux/sched.h>
 
 #define LAST_ID "/proc/sys/kernel/ns_last_pid"
+
+/* The arguments of `clone3`. The headers of Ubuntu 20.04 lack the last two. */
+typedef struct {
+  uint64_t flags, pidfd, child_tid, parent_tid, exit_signal, stack, stack_size, tls, ids, id_count;
+} CloneRequest;
 
 /*
  * Only a process inside a PID namespace can set the next ID there, and no process of a jail has the
@@ -34,8 +38,7 @@ static pid_t start_agent(const Node *node, pid_t id) {
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) ||
       setns(node->jail->first->pidfd, CLONE_NEWPID))
     fail("cannot enter a PID namespace");
-  struct clone_args request = {
-      .exit_signal = SIGCHLD, .set_tid = id ? (long)&id : 0, .set_tid_size = id != 0};
+  CloneRequest request = {.exit_signal = SIGCHLD, .ids = id ? (long)&id : 0, .id_count = id != 0};
   pid_t pid = syscall(SYS_clone3, &request, sizeof request);
   if (pid == 0) serve_as_agent(ends[1]);
   if (pid < 0 || setns(own, CLONE_NEWPID)) fail("cannot start a process in a jail");
