@@ -41,6 +41,9 @@ export interface StoppedNode {
   readonly pids: readonly number[]
 }
 
+/** A shell writes an instant into this file of its folder, to stop there next. */
+export const NEXT_STOP_FILE = 'next'
+
 export interface ShellRequest {
   /** A new folder, in which the shell finds the nodes' files, logs and processes. */
   readonly folder: string

@@ -15,8 +15,11 @@ export class BackendMemory {
     return this.kept.get(Class) as T
   }
 
-  get hasMisled(): boolean {
-    return [...this.kept.values()].some(({ hasMisled }) => hasMisled)
+  /** Whether the last run was misled. It says so once. */
+  takeMisled(): boolean {
+    const misleading = [...this.kept.values()].filter(({ hasMisled }) => hasMisled)
+    for (const kept of misleading) kept.hasMisled = false
+    return misleading.length > 0
   }
 
   async close(): Promise<void> {

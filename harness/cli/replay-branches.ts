@@ -12,7 +12,6 @@ import type { Progress } from '../run/progress.ts'
 import { readHistoryLines } from '../search/minimize/divergence.ts'
 import { exploreBranches } from '../search/replay/branches.ts'
 import type { RecordedRun } from '../search/replay/recorded.ts'
-import { parseStopAt, type StopAt } from '../search/replay/stop-at.ts'
 import { type Arguments, type CommandOptions, printJson } from './command.ts'
 import type { repetitionOptions } from './run-jobs.ts'
 import { type checkOptions, parseCheckLimits } from './shared-options.ts'
@@ -20,8 +19,9 @@ import { type checkOptions, parseCheckLimits } from './shared-options.ts'
 export const inspectionOptions = {
   'stop-at': {
     type: 'text',
+    repeats: 'option',
     summary:
-      'on virtual time: stop and open a shell at a time (8.06s), an event (event:12) or a log line (log:PATTERN)',
+      'on virtual time: stop and open a shell at a time (8.06s), an event (event:12) or a log line (log:PATTERN); repeatable',
   },
   exec: { type: 'text', summary: 'with --stop-at: run this command instead of a shell' },
   branch: {
@@ -41,9 +41,6 @@ export interface Replay {
   readonly progress: Progress
   readonly signal: AbortSignal
 }
-
-export const parseStop = (args: InspectionArguments): StopAt | undefined =>
-  args['stop-at'] === undefined ? undefined : parseStopAt(args['stop-at'])
 
 /** Executes the whole run. @throws EnvironmentError if that fails; the signal's reason */
 export const runToEnd = async (executor: Executor, { recorded, signal }: Replay) => {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
 import { commandIn } from '../testing/command.ts'
 
@@ -93,6 +93,16 @@ test('--stop-at shows the files, the logs and the untraced process of a node at 
   expect(read('seen')).toMatch(/^2\n\S+ 1\n\S+ 2\nName:.*State:\tT.*TracerPid:\t0/s)
 })
 
+test('--stop-at goes on and back, and a visit does not change the run', async () => {
+  const ticks = 'for n in 1 2 3; do echo $n >> $SCHISM_DATA/ticks; sleep 0.3; done &'
+  await schism('test', ...writeScript(ticks))
+  const goBackOnce = '[ $(wc -l < n0/files/ticks) = 3 ] && echo 0.2s > next'
+  const look = `paste -s n0/files/ticks >> $SCHISM_CWD/tour; ${goBackOnce}; echo x >> n0/files/ticks`
+  const stops = ['0.5s', '0.8s', '0.4s'].map((when) => `--stop-at=${when}`)
+  expect(await schism('replay', 'latest', ...stops, '--exec', look)).toMatchObject({ exitCode: 0 })
+  expect(read('tour')).toBe('1\t2\n1\t2\t3\n1\n1\t2\n')
+})
+
 test('--stop-at masks secrets in the logs and in the list of processes', async () => {
   const withSecret = commandIn({ cwd, env: { DB_PASSWORD: 'hunter2-horse' } })
   await withSecret(
@@ -108,6 +118,26 @@ test('--stop-at masks secrets in the logs and in the list of processes', async (
   )
   expect(read('seen')).toMatch(/login .*sleep 5; true/s)
   expect(read('seen')).not.toContain('hunter2-horse')
+})
+
+test('a run of a search starts again by itself if its remembered beginning does not repeat', async () => {
+  const words = writeScript('xargs -n1 sleep < $(dirname $0)/pauses')
+  writeFileSync(join(cwd, 'pauses'), '0')
+  await schism('test', ...words.with(1, join(cwd, 'ids.sh')))
+  const built = pathToFileURL(join(root, 'dist/packed/harness/executor/job-runner.js')).href
+  const { JobRunner } = (await import(built)) as typeof import('../executor/job-runner.ts')
+  const runner = new JobRunner()
+  onTestFinished(() => runner.close())
+  const spec = JSON.parse(read('results/runs/latest/run.json'))
+  const { signal } = new AbortController()
+  const context = { store: join(cwd, 'misled'), limits: DEFAULT_CHECK_LIMITS, signal }
+  const run = async (pauses: string, timeLimitS: number, isSearch: boolean) => {
+    writeFileSync(join(cwd, 'pauses'), pauses)
+    const job = { spec: { ...spec, timeLimitS }, keep: 'always', isSearch } as const
+    return readFileSync(join((await runner.run(job, context)).folder!, 'history.jsonl'), 'utf8')
+  }
+  await run('0.1', 1, true)
+  expect(await run('0.1 0.2', 2, true)).toBe(await run('0.1 0.2', 2, false))
 })
 
 test('a branch repeats the run up to its moment, and then gives messages other delays', async () => {

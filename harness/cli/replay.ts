@@ -7,11 +7,12 @@ import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import { withExecutors } from '../commands/execution.ts'
 import { planReplay } from '../commands/replay.ts'
+import { parseStopAt } from '../search/replay/stop-at.ts'
 import { type Arguments, defineCommand } from './command.ts'
 import { createContext } from './execution.ts'
 import { openRecordedRun, recordedRunArgument, recordedRunOptions } from './recorded.ts'
-import { inspectionOptions, parseStop, replayWithBranches } from './replay-branches.ts'
-import { replayWithStop } from './replay-stop.ts'
+import { inspectionOptions, replayWithBranches } from './replay-branches.ts'
+import { replayWithStops } from './replay-stop.ts'
 import { repetitionOptions, runAndReport } from './run-jobs.ts'
 import { resolveStore, seedsOption } from './shared-options.ts'
 
@@ -56,7 +57,7 @@ export const replayCommand = defineCommand({
   ],
   async run(args, signal) {
     const mode = checkMode(args)
-    const stop = parseStop(args)
+    const stops = args['stop-at'].map(parseStopAt)
     const { expect, image: _, ...parameters } = args.parameters
     const changes = {
       ...parameters,
@@ -79,9 +80,9 @@ export const replayCommand = defineCommand({
     return withExecutors(context, session, async (execution) => {
       const replay = { recorded, execution, progress: context.progress, signal }
       return [
-        await (stop === undefined
+        await (stops.length === 0
           ? replayWithBranches(args, replay)
-          : replayWithStop(args, replay, stop)),
+          : replayWithStops(args, replay, stops)),
       ]
     })
   },
@@ -90,7 +91,7 @@ export const replayCommand = defineCommand({
 /** Returns the mode option that the user gave, such as `--stop-at` or `--branch`. @throws UsageError if options conflict */
 const checkMode = (args: Arguments<typeof options>) => {
   const modes = ['stop-at', 'branch', 'runs', 'seeds'] as const
-  const [mode, other] = modes.filter((name) => args[name] !== undefined)
+  const [mode, other] = modes.filter((name) => [args[name] ?? []].flat().length > 0)
   const clash =
     other ??
     (mode === 'stop-at'

@@ -41,17 +41,13 @@ export const lockstepBackend: Backend = {
     const [missing] = await probe({ hasServers: program === undefined })
     if (missing !== undefined) throw new EnvironmentError(`${missing.says}${advise()}`)
     const { seed, timeLimitS, diskRules = 'ext4' } = run
-    const settings = { seed, timeLimitS, diskRules, controls, advise }
+    const journal = memory?.keep((await import('./journal.ts')).Journal)
+    const settings = { seed, timeLimitS, diskRules, controls, journal, advise }
     if (program !== undefined)
       return (await import('./programs.ts')).lockstepProgramEnvironment(program(run), settings)
     const { lockstepServerEnvironment } = await import('./servers/environment.ts')
-    const { Journal } = await import('./journal.ts')
-    const journal = memory?.keep(Journal)
     return withAdvice(
-      await lockstepServerEnvironment(source!, run.userSystem !== undefined, {
-        ...settings,
-        journal,
-      }),
+      await lockstepServerEnvironment(source!, run.userSystem !== undefined, settings),
       advise,
     )
   },
@@ -60,7 +56,8 @@ export const lockstepBackend: Backend = {
     await createStopFolder(folder, stopped)
     if (command === undefined)
       printLine(
-        'All nodes are stopped. Try "cat processes", "ls logs NODE/files" or "gdb -x NODE/gdb"; "exit" ends the run.',
+        'All nodes are stopped. Try "cat processes", "ls logs NODE/files" or "gdb -x NODE/gdb". ' +
+          '"exit" ends the run, and "echo 8s > next; exit" goes to another instant.',
       )
     return runShell(command, folder, signal)
   },

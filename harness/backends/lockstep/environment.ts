@@ -30,7 +30,7 @@ export interface LockstepRun {
   /** Returns the advice for what the supervisor cannot run. */
   readonly advise: () => string
   readonly controls: RunControls
-  /** Lets the run share its beginning with earlier ones. Its cluster must use the sandbox's files only through the supervisor. */
+  /** Lets the run share its beginning with earlier ones. */
   readonly journal?: Journal | undefined
   readonly diskRules: DiskRules
 }
@@ -99,13 +99,23 @@ export const lockstepEnvironment = async (
       onBranch((other) => supervisor.reseed(other))
       const code = new CodeWatch(supervisor, clock, controls)
       const lockstep = { clock, supervisor, diskRules, contact, record, code, giveUp, onBranch }
-      const cluster = code.attach(differences.attach(createCluster(lockstep, request)))
+      const watched = code.attach(differences.attach(createCluster(lockstep, request)))
+      const cluster = markWhenReady(watched, supervisor)
       if (stop)
         stopAt(stop.atNs, { stop, lockstep, cluster, signal, onError: (why) => loss.abort(why) })
       return cluster
     },
   }
 }
+
+/** A run begins to watch its nodes when the cluster is set up. */
+const markWhenReady = (cluster: RunningCluster, supervisor: Supervisor): RunningCluster => ({
+  ...cluster,
+  watchNodes: (observe) => {
+    supervisor.markReady()
+    return cluster.watchNodes!(observe)
+  },
+})
 
 interface Stopping {
   readonly stop: NonNullable<RunControls['stop']>

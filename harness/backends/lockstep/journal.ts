@@ -8,65 +8,16 @@
  * Example: two runs lose different requests, 0.6 s and 0.7 s into the test. The second one gets the cluster's start and the
  * first 0.6 s from the tree, and executes only the rest.
  */
-import { availableParallelism, totalmem } from 'node:os'
 import type { Kept } from '../memory.ts'
-import type { SavingSupervisor } from './saving-supervisor.ts'
-import type { Reply } from './supervisor-process.ts'
-
-/** The end of a `run`. */
-export interface Done {
-  readonly time: number
-  readonly nextWake: number
-  readonly steps: number
-  readonly digest: string
-}
-
-/** A state of the supervisor: a node of the tree. A batch of commands leads to it, or a use of the sandbox's files. */
-export class Step {
-  /** By the commands before the `run`, or by the name of the use. The batches under one key differ in their limit. */
-  readonly next = new Map<string, Step[]>()
-  /** Undefined for a use of files. */
-  batch?: { readonly limit: number; readonly done: Done; readonly reply: Reply }
-  /** What a use of files has read, once that is known. */
-  read?: { readonly value: unknown }
-  /** The commands that lead a supervisor past the dead ends so far (`supervisor/spin.c`). */
-  deadEnds = ''
-  /** Whether the cluster is set up here. Runs part from here on. */
-  isReady = false
-  /** Whether a snapshot has failed here. */
-  isRefused = false
-  /** How often a supervisor has had to repeat the batch. */
-  repeats = 0
-  /** The number of the last run that came here. */
-  lastRun = 0
-  bytes = 0
-
-  add(key: string, step: Step): Step {
-    this.next.set(key, [...(this.next.get(key) ?? []), step])
-    return step
-  }
-
-  /** A `run` that has ended before its limit gives the same reply with any later limit. */
-  findBatch(commands: string, wanted: number): Step | undefined {
-    return this.next.get(commands)?.find(({ batch }) => {
-      const { limit, done } = batch!
-      return limit === wanted || done.time < Math.min(limit, wanted)
-    })
-  }
-}
-
-/** The state of a new supervisor. There is one for each seed. */
-export class Start extends Step {
-  /** How often a restored supervisor has failed, or has not repeated a run. */
-  failures = 0
-  /** Whether even a new supervisor has not repeated a run. */
-  isUnreliable = false
-}
+import { findSnapshotBudget, type SavingSupervisor } from './saving-supervisor.ts'
+import { Start, Step } from './steps.ts'
 
 /** How much the runs of a journal have shared. */
 export interface SharingCounts {
   snapshots: number
   restores: number
+  /** The memory of the snapshots in the supervisor that has saved last. */
+  bytes: number
   /** Why states could not be saved, and why restored ones were dropped. */
   readonly problems: string[]
 }
@@ -76,12 +27,8 @@ const MAX_REMEMBERED_BYTES = 2 ** 26
 /** Runs that differ before their cluster is ready need a supervisor each. */
 const MAX_SUPERVISORS = 4
 
-/** The memory that the snapshots of one journal may take. Each processor may have a journal. */
-export const findSnapshotBudget = (): number =>
-  Math.min(2 ** 31, totalmem() / availableParallelism() / 4)
-
 export class Journal implements Kept {
-  readonly counts: SharingCounts = { snapshots: 0, restores: 0, problems: [] }
+  readonly counts: SharingCounts = { snapshots: 0, restores: 0, bytes: 0, problems: [] }
   hasMisled = false
   private readonly starts = new Step()
   /** Those that no run uses, the most recent last. */
@@ -91,7 +38,6 @@ export class Journal implements Kept {
 
   /** @param name tells supervisors apart that would answer differently */
   beginRun(name: string): { readonly start: Start; readonly run: number } {
-    this.hasMisled = false
     const start = this.starts.next.get(name)?.[0] ?? this.starts.add(name, new Start())
     start.lastRun = ++this.runs
     return { start: start as Start, run: this.runs }

@@ -119,8 +119,12 @@ class LockstepHost implements ProgramHost {
     return this.lockstep.supervisor.toHostPath(locateInSandbox(node))
   }
 
-  changeFiles(change: () => void): void {
-    this.lockstep.supervisor.changeFiles('data folder', change)
+  changeFiles(name: string, change: () => void): void {
+    this.lockstep.supervisor.changeFiles(name, change)
+  }
+
+  readFiles<T>(name: string, read: () => T, use: (value: T) => void): Promise<void> {
+    return this.lockstep.supervisor.readFiles(name, read, use)
   }
 
   locateAssertions(node: string): string {

@@ -1,9 +1,14 @@
 /** A process of the supervisor, with the snapshots that it holds (`supervisor/snapshot/`). */
-import { findSnapshotBudget, type Step } from './journal.ts'
+import { availableParallelism, totalmem } from 'node:os'
 import { type EventFields, encodeMessage } from './protocol.ts'
+import type { Step } from './steps.ts'
 import { SupervisorProcess } from './supervisor-process.ts'
 
 const MAX_SNAPSHOTS = 12
+
+/** The memory that the snapshots of one journal may take. Each processor may have a journal. */
+export const findSnapshotBudget = (): number =>
+  Math.min(2 ** 31, totalmem() / availableParallelism() / 4)
 
 export class SavingSupervisor extends SupervisorProcess {
   /** The memory that its snapshots take. */

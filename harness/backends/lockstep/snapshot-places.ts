@@ -5,7 +5,7 @@
  * a snapshot is taken once the repetitions that it would have saved have cost as much as it does. Costs are counted in system
  * calls, and not in time, so that the same jobs always use the same snapshots.
  */
-import type { Step } from './journal.ts'
+import type { Step } from './steps.ts'
 
 /** Saving costs about as much as this many system calls, and one more for each so many bytes. */
 const BASE_PRICE = 1000

@@ -4,10 +4,11 @@
  * (`supervisor/spin.c`). Each repeated batch must end with the digest that it had before.
  */
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
-import { type Done, Journal, type Start, Step } from './journal.ts'
+import { Journal } from './journal.ts'
 import { type EventFields, encodeMessage } from './protocol.ts'
 import { SavingSupervisor } from './saving-supervisor.ts'
 import { SnapshotPlaces } from './snapshot-places.ts'
+import { type Done, type Start, Step } from './steps.ts'
 import type { Reply } from './supervisor-process.ts'
 
 /** After this many, the runs of a seed do without snapshots. */
@@ -201,7 +202,7 @@ export class Timeline {
     if (!(error instanceof Divergence)) throw error
     this.start.isUnreliable = true
     this.journal.hasMisled = this.hasRemembered
-    const spins = this.hasRemembered ? '' : 'a thread spins without a system call, and '
+    const spins = this.deadEnds === '' ? '' : 'a thread spins without a system call, and '
     throw new EnvironmentError(`${spins}the run did not repeat exactly up to there`, 'abandoned')
   }
 
@@ -276,6 +277,7 @@ export class Timeline {
     const problem = await this.supervisor!.save(step)
     if (problem === undefined) this.journal.counts.snapshots++
     else this.journal.noteProblem(problem)
+    this.journal.counts.bytes = this.supervisor!.bytes
     step.isRefused = problem !== undefined
     return problem
   }

@@ -38,6 +38,14 @@ export interface ClientProgram {
   readonly sandbox: ProgramSandbox | undefined
 }
 
+/** The runs of a search have the same code, which has megabytes. */
+let digested = { code: '', digest: '' }
+
+const digestCode = (code: string): string => {
+  if (code !== digested.code) digested = { code, digest: computeDigest(code) }
+  return digested.digest
+}
+
 export class GuestClients {
   readonly rpc: Rpc<GuestMethods>
   readonly log: NodeLog
@@ -54,7 +62,7 @@ export class GuestClients {
     methods: Omit<HostMethods, 'news'>,
   ) {
     const node = layout.nodes.length + layout.helpers.length
-    supervisor.changeFiles(`clients ${computeDigest(program.code)}`, () => {
+    supervisor.changeFiles(`clients ${digestCode(program.code)}`, () => {
       mkdirSync(supervisor.toHostPath(dirname(PROGRAM)), { recursive: true })
       writeFileSync(supervisor.toHostPath(PROGRAM), program.code)
     })

@@ -157,7 +157,6 @@ class ServerCluster {
       primaries: () => clients.rpc.call('primaries', undefined).catch(() => []),
       awaitReady: (deadlineMs, signal) => this.awaitReady(deadlineMs, signal),
       watchNodes: (observe) => {
-        supervisor.markReady()
         this.observe = observe
         return { stop: () => (this.observe = undefined) }
       },

@@ -45,16 +45,30 @@ const writeEntry = (main: string, { file, data, protocol, test }: SystemSource):
 
 const changedMs = (path: string): number => statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0
 
+interface Bundle {
+  readonly code: string
+  /** Its files, each with the time of its last change. */
+  readonly times: readonly (readonly [file: string, ms: number])[]
+}
+
+const isCurrent = ({ times }: Bundle): boolean =>
+  times.every(([file, ms]) => changedMs(file) === ms)
+
+/** A run that starts from a snapshot is so short that reading the bundle again would matter. */
+let last: { readonly text: string; readonly bundle: Bundle } | undefined
+
 /** Bundling takes a second or two, so the bundle is kept until one of its files changes. */
 const ensureBundle = async (text: string, waiting: WaitOptions): Promise<string> => {
+  if (last?.text === text && isCurrent(last.bundle)) return last.bundle.code
   const folder = await ensureCacheEntry(`program-${computeDigest(text)}`, waiting, async (into) => {
     const { code, moduleIds } = await bundleGuest(text)
     const files = [...moduleIds.filter((id) => id.startsWith('/')), import.meta.filename]
     const times = files.map((file) => [file, changedMs(file)])
     writeFileSync(join(into, 'bundle.json'), JSON.stringify({ code, times }))
   })
-  const { code, times } = JSON.parse(readFileSync(join(folder, 'bundle.json'), 'utf8'))
-  if ((times as [string, number][]).every(([file, ms]) => changedMs(file) === ms)) return code
+  const bundle: Bundle = JSON.parse(readFileSync(join(folder, 'bundle.json'), 'utf8'))
+  last = { text, bundle }
+  if (isCurrent(bundle)) return bundle.code
   rmSync(folder, { recursive: true, force: true })
   return ensureBundle(text, waiting)
 }

@@ -6,7 +6,7 @@ import type { Observation } from '../../../../checkers/shared/fault-events.ts'
 import type { RunningCluster } from '../../cluster.ts'
 import { createSdkAssertions } from '../node/sdk-writer.ts'
 import { AssertionLog } from './log.ts'
-import { readSdkFile } from './sdk-records.ts'
+import { addSdkFile, loadSdkFile } from './sdk-records.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-sdk-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -15,7 +15,7 @@ const read = async (name: string, text?: string) => {
   if (text !== undefined) writeFileSync(join(folder, name), text)
   const log = new AssertionLog()
   const seen: Observation[] = []
-  const collect = () => readSdkFile(log, 'n1', join(folder, name))
+  const collect = () => addSdkFile(log, 'n1', loadSdkFile(join(folder, name)))
   await log.attach({} as RunningCluster, collect).finish!((one) => seen.push(one))
   return { seen, expected: log.list().map(({ message, isReached }) => [message, isReached]) }
 }

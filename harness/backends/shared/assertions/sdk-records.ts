@@ -151,10 +151,6 @@ export const addSdkFile = (log: AssertionLog, node: string, loaded: Buffer | str
   }
 }
 
-/** Reads a node's file, if it exists. Never throws. */
-export const readSdkFile = (log: AssertionLog, node: string, path: string): void =>
-  addSdkFile(log, node, loadSdkFile(path))
-
 /** Gives each node the file and the variable, unless its root is read-only or the user has set the variable. */
 export const withSdkOutput = (request: ClusterRequest): ClusterRequest =>
   request.hasAssertions ? { ...request, system: addSdkOutput(request.system) } : request

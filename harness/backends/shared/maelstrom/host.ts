@@ -54,8 +54,10 @@ export interface ProgramHost {
   setAlarm(ns: number, callback: () => void): () => void
   /** The folder in which a node may keep data across restarts, as a path for this process. */
   locateData(node: string): string
-  /** Runs a change of the data folders, for a host that may have to repeat it. The change must call `locateData` itself. */
-  changeFiles?(change: () => void): void
+  /** Runs a change of the data folders, for a host that may repeat it, and knows it by its name. It must call `locateData` itself. */
+  changeFiles?(name: string, change: () => void): void
+  /** Passes what `read` returns to `use`, for a host that may remember that by its name. `read` must locate the files itself. */
+  readFiles?<T>(name: string, read: () => T, use: (value: T) => void): Promise<void>
   /** The file in which a node's Antithesis SDK writes its records, as a path for this process. */
   locateAssertions(node: string): string
   start(node: string, listener: ProgramListener): ProgramProcess

@@ -68,18 +68,20 @@ export class ProgramNode {
 
   /** Removes the data folder. This is synchronous, because virtual time would pass while a thread pool works. */
   wipe(): void {
-    this.changeFiles(() => rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 }))
+    this.changeFiles('wipe', () =>
+      rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 }),
+    )
   }
 
-  private changeFiles(change: () => void): void {
+  private changeFiles(name: string, change: () => void): void {
     const { host } = this.context
     if (host.changeFiles === undefined) change()
-    else host.changeFiles(change)
+    else host.changeFiles(`${name} ${this.name}`, change)
   }
 
   start(): void {
     const { host, printed } = this.context
-    this.changeFiles(() => mkdirSync(this.folder, { recursive: true }))
+    this.changeFiles('create', () => mkdirSync(this.folder, { recursive: true }))
     this.startedAt = host.clock.now()
     this.isEnding = false
     this.unfinished = ''

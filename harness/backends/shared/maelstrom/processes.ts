@@ -8,6 +8,7 @@ import { defined } from '../../../../results/defined.ts'
 import { milliseconds, sleep } from '../../../base/clock.ts'
 import { EnvironmentError, NotReady } from '../../../base/errors.ts'
 import { hasSignals } from '../../../base/platform.ts'
+import { succeeds } from '../../../base/promises.ts'
 import { random } from '../../../base/random.ts'
 import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
 import type { NodeConnection } from '../../../plugin/capabilities/messages.ts'
@@ -15,7 +16,7 @@ import type { Processes } from '../../../plugin/capabilities/processes.ts'
 import type { Body } from '../../../plugin/program.ts'
 import type { ClusterRequest, NodeWatch, RunningCluster } from '../../cluster.ts'
 import { AssertionLog } from '../assertions/log.ts'
-import { readSdkFile } from '../assertions/sdk-records.ts'
+import { addSdkFile, loadSdkFile } from '../assertions/sdk-records.ts'
 import { createSimLinks, createSimTraffic } from '../simulated/capabilities.ts'
 import type { ProgramHost } from './host.ts'
 import { ProgramNode, type ProgramNodeContext } from './node.ts'
@@ -95,14 +96,22 @@ class ProcessCluster {
   }
 
   describeWithAssertions(): RunningCluster {
-    return this.assertions.attach(this.describe(), () => {
-      for (const node of this.all) this.readAssertions(node)
+    return this.assertions.attach(this.describe(), async () => {
+      await Promise.all(this.all.map((node) => this.readAssertions(node)))
     })
   }
 
-  private readAssertions({ name }: ProgramNode): void {
-    if (this.request.hasAssertions)
-      readSdkFile(this.assertions, name, this.host.locateAssertions(name))
+  private async readFiles<T>(name: string, read: () => T, use: (value: T) => void): Promise<void> {
+    if (this.host.readFiles === undefined) use(read())
+    else await this.host.readFiles(name, read, use)
+  }
+
+  private async readAssertions({ name }: ProgramNode): Promise<void> {
+    if (!this.request.hasAssertions) return
+    const load = () => loadSdkFile(this.host.locateAssertions(name))
+    await this.readFiles(`assertions ${name}`, load, (loaded) =>
+      addSdkFile(this.assertions, name, loaded),
+    )
   }
 
   private describe(): RunningCluster {
@@ -197,8 +206,11 @@ class ProcessCluster {
       signal: async () => {},
       wipe: onEach((node) => node.wipe()),
       isWiped: async (name) => {
-        const { folder } = this.nodes.get(name)!
-        return !existsSync(folder) || readdirSync(folder).length === 0
+        const node = this.nodes.get(name)!
+        let isEmpty = false
+        const look = () => !existsSync(node.folder) || readdirSync(node.folder).length === 0
+        await this.readFiles(`data ${name}`, look, (seen) => (isEmpty = seen))
+        return isEmpty
       },
     }
   }
@@ -206,7 +218,8 @@ class ProcessCluster {
   /** Starts a node unless it runs, and waits until it is ready. Never throws: a node that fails ends the run by itself. */
   private async start(node: ProgramNode): Promise<void> {
     if (node.pid !== undefined || this.failure !== undefined) return
-    this.readAssertions(node)
+    // If the read fails, so does the host's next step.
+    void succeeds(this.readAssertions(node))
     node.start()
     this.router.watch.forget(node.name)
     this.router.log.addEvent(node.name, 'process starts')
