@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { seconds } from '../../../base/clock.ts'
 import { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from '../build.ts'
+import type { Journal } from '../journal.ts'
 import {
   type Difference,
   type JailSettings,
@@ -28,6 +29,7 @@ export interface SupervisedOptions extends Partial<Omit<TreeSpec, 'argv'>> {
   readonly seed?: number
   readonly spinLimitMs?: number
   readonly traceFile?: string
+  readonly journal?: Journal
   /** More flags for the supervisor's compiler, such as `SANITIZERS`. */
   readonly flags?: readonly string[]
   /** Pairs of a path on the host and its path in the sandbox. The host's system folders are always there. */

@@ -1,0 +1,192 @@
+import {
+  chmodSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { milliseconds } from '../../base/clock.ts'
+import { ensureSupervisor } from './build.ts'
+import { Journal } from './journal.ts'
+import type { Supervisor } from './supervisor.ts'
+import { caseSources, ensureCases } from './testing/cases.ts'
+import { runSupervised, type SupervisedOptions } from './testing/supervised.ts'
+
+const CHECKPOINT_NS = milliseconds(100)
+
+const openJournal = (): Journal => {
+  const journal = new Journal()
+  onTestFinished(() => journal.close())
+  return journal
+}
+
+interface BranchOptions extends SupervisedOptions {
+  onCheckpoint?(supervisor: Supervisor): unknown
+}
+
+/** Runs a command that gets a line of input at the checkpoint. Runs with different lines part there. */
+const runBranch = async (argv: readonly string[], line: string, options: BranchOptions) =>
+  runSupervised(argv, {
+    mounts: [[await ensureCases(), '/cases']],
+    onStart: (tree, supervisor, clock) =>
+      clock.after(CHECKPOINT_NS, () => {
+        const pass = async () => {
+          supervisor.markReady()
+          await options.onCheckpoint?.(supervisor)
+          tree.write(Buffer.from(`${line}\n`))
+        }
+        void clock.standStill(pass())
+      }),
+    ...options,
+  })
+
+/** The second run takes a snapshot and goes on, and the last two start from it. */
+const runBranches = async (argv: readonly string[], options: BranchOptions) => {
+  const journal = openJournal()
+  const results = []
+  for (const line of 'abcd') results.push(await runBranch(argv, line, { ...options, journal }))
+  expect(results[0]).toMatchObject({ errors: '', stuck: undefined, exit: 0 })
+  for (const result of results) expect(result).toEqual(results[0])
+  const { bytes: _, ...counts } = journal.counts
+  return counts
+}
+
+const SHARED = { snapshots: 1, restores: 2, problems: [] }
+const solo = (name: string) => ['/cases', 'solo', name]
+const saved = caseSources.get('snapshots.c')!.match(/(?<=^SOLO_CASE\()saved_\w+/gm)!
+
+describe.each([
+  ['a program', false],
+  ['a server in a jail', true],
+])('a run of %s goes on from a snapshot as it does from the start', (_, hasJail) => {
+  test.each(saved.filter((name) => hasJail || name !== 'saved_segment'))('%s', async (name) => {
+    expect(await runBranches(solo(name), { hasJail })).toEqual(SHARED)
+  })
+})
+
+test('snapshots need no root', async () => {
+  // The folder of the tests is closed to other users.
+  const folder = mkdtempSync('/tmp/schism-user-')
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  cpSync(dirname(await ensureSupervisor()), folder, { recursive: true })
+  cpSync(await ensureCases(), join(folder, 'cases'))
+  const become = process.getuid!() === 0 ? 'setpriv --reuid 65534 --regid 65534 --clear-groups' : ''
+  const executable = join(folder, 'start')
+  writeFileSync(executable, `#!/bin/sh\nexec ${become} ${folder}/supervisor "$@"\n`)
+  for (const path of [folder, executable]) chmodSync(path, 0o755)
+  const options = {
+    executable,
+    mounts: [[join(folder, 'cases'), '/cases']],
+    hasJail: true,
+  } as const
+  for (const name of saved) expect(await runBranches(solo(name), options), name).toEqual(SHARED)
+})
+
+test('a restore brings back the files of an image that a branch has changed or removed', async () => {
+  const image = mkdtempSync('/tmp/schism-image-')
+  onTestFinished(() => rmSync(image, { recursive: true }))
+  mkdirSync(join(image, 'tmp/folder'), { recursive: true })
+  for (const name of ['changed', 'removed', 'folder/inner', 'early'])
+    writeFileSync(join(image, 'tmp', name), `${name}\n`)
+  const script = `rm early; echo own > own; sleep 1; ls -R; cat changed removed folder/inner own
+    echo more >> changed; rm -r removed folder own; echo back > early`
+  const counts = await runBranches(['sh', '-c', script], {
+    jail: { image },
+    onJail: (supervisor) => {
+      for (const folder of ['/bin', '/lib', '/lib64', '/usr'])
+        supervisor.send('mount', { node: 0, source: `${folder}/`, target: folder })
+    },
+  })
+  expect(counts).toEqual(SHARED)
+})
+
+test.each([
+  ['unsaved_inotify', 'anon_inode:inotify is open'],
+  ['unsaved_waiting_connection', 'a connection waits for its server'],
+  ['unsaved_hard_link', 'first has several names'],
+])('%s is refused, and each run starts from the beginning', async (name, problem) => {
+  const counts = await runBranches(solo(name), { hasJail: true })
+  expect(counts.restores).toBe(0)
+  expect(counts.problems).toContain(problem)
+})
+
+test('a run whose earlier branch has mounted something starts from the beginning', async () => {
+  const journal = openJournal()
+  const run = (line: string, more: BranchOptions = {}) =>
+    runBranch(['sh', '-c', 'read line; ls /'], line, { journal, ...more })
+  const first = await run('a')
+  await run('b', { onCheckpoint: (supervisor) => supervisor.bind('/etc', '/mounted') })
+  expect(await run('c')).toEqual(first)
+  expect(journal.counts.problems).toEqual(['the mounts have changed'])
+})
+
+test('a run sees its own changes of files, and not those of the runs before it', async () => {
+  const journal = openJournal()
+  for (const text of ['a', 'b', 'c', 'b']) {
+    const onCheckpoint = (supervisor: Supervisor) =>
+      supervisor.changeFiles(text, () => writeFileSync(supervisor.toHostPath(`/tmp/${text}`), ''))
+    const { output } = await runBranch(['sh', '-c', 'read line; ls'], '', { journal, onCheckpoint })
+    expect(output).toBe(`${text}\n`)
+  }
+  expect(journal.counts).toMatchObject({ snapshots: 1, restores: 1 })
+})
+
+test('a run that parts from the others by reading files reads those of its instant', async () => {
+  const journal = openJournal()
+  const argv = ['sh', '-c', 'touch early; read line; touch late']
+  for (const line of 'ab') await runBranch(argv, line, { journal })
+  const seen: unknown[] = []
+  const onCheckpoint = (supervisor: Supervisor) =>
+    supervisor.readFiles(
+      'names',
+      () => readdirSync(supervisor.toHostPath('/tmp')),
+      (names) => seen.push(names),
+    )
+  for (const line of 'cd') await runBranch(argv, line, { journal, onCheckpoint })
+  expect(seen).toEqual([['early'], ['early']])
+})
+
+test('runs share a beginning that has a dead end', async () => {
+  const script = '/cases solo spin_and_count; read line; /cases solo race'
+  const counts = await runBranches(['sh', '-c', script], { spinLimitMs: 500 })
+  expect(counts).toEqual(SHARED)
+})
+
+test('a run that cannot repeat its remembered beginning fails, and says that it was misled', async () => {
+  const folder = mkdtempSync('/tmp/schism-input-')
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const journal = openJournal()
+  const run = (text: string) => {
+    writeFileSync(join(folder, 'file'), text)
+    const mounts = [[folder, '/host']] as const
+    return runBranch(['sh', '-c', 'cat /host/file; read line'], text, { journal, mounts })
+  }
+  await run('a')
+  await expect(run('b')).rejects.toThrow('did not repeat exactly')
+  expect(journal.hasMisled).toBe(true)
+  expect(await run('c')).toMatchObject({ output: 'c' })
+})
+
+test('a supervisor keeps a bounded number of snapshots, and frees the others', async () => {
+  const journal = openJournal()
+  const sizes: number[] = []
+  const script = 'for n in $(seq 30); do head -c 1000000 /dev/urandom > file; sleep 1; done'
+  await runSupervised(['sh', '-c', script], {
+    journal,
+    onStart: (_, supervisor, clock) => {
+      const save = async () => {
+        await supervisor.save()
+        sizes.push(journal.counts.bytes)
+      }
+      for (let second = 0; second < 30; second++)
+        clock.after(milliseconds(1000 * second + 900), () => void clock.standStill(save()))
+    },
+  })
+  expect(journal.counts).toMatchObject({ snapshots: 30, problems: [] })
+  expect(sizes[11]! / sizes[0]!).toBeGreaterThan(6)
+  expect(sizes[29]! / sizes[11]!).toBeLessThan(1.2)
+})

@@ -1,0 +1,311 @@
+/*
+ * Each case builds some state, waits at `checkpoint`, checks the state, and then damages it. A run
+ * that starts from a snapshot of the checkpoint must find the state undamaged.
+ */
+#include "cases.h"
+#include <dirent.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/eventfd.h>
+#include <sys/file.h>
+#include <sys/inotify.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/shm.h>
+#include <sys/timerfd.h>
+#include <sys/un.h>
+
+#define PAGE 4096L
+
+/* Each run gets another byte here, so that it cannot follow an earlier one any further. */
+static void checkpoint(void) { EQUAL(read(0, &(char){0}, 1), 1); }
+
+static char *map(long pages, int flags, int fd) {
+  return mmap(NULL, pages * PAGE, PROT_READ | PROT_WRITE, flags | (fd < 0 ? MAP_ANONYMOUS : 0), fd,
+              0);
+}
+
+static void write_file(const char *path, const char *text) {
+  int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0640);
+  EQUAL(write(fd, text, strlen(text)), strlen(text));
+  close(fd);
+}
+
+static void expect_text(int fd, const char *text) {
+  char found[64] = "";
+  EQUAL(read(fd, found, sizeof found), strlen(text));
+  CHECK(!strcmp(found, text));
+}
+
+SOLO_CASE(saved_memory) {
+  char *dropped = map(4, MAP_PRIVATE, -1), *grown = map(4, MAP_PRIVATE, -1);
+  char *hidden = map(1, MAP_PRIVATE | MAP_NORESERVE, -1), *heap = sbrk(PAGE);
+  memset(dropped, 1, 4 * PAGE);
+  memset(grown, 2, 4 * PAGE);
+  *hidden = *heap = 3;
+  mprotect(hidden, PAGE, PROT_NONE);
+  checkpoint();
+  EQUAL(reap(CHILD(madvise(dropped, PAGE, MADV_DONTNEED); _exit(*dropped))), 0);
+  EQUAL(madvise(dropped + PAGE, PAGE, MADV_DONTNEED) + madvise(dropped + 3 * PAGE, PAGE, MADV_FREE),
+        0);
+  CHECK(dropped[0] == 1 && dropped[PAGE] == 0 && dropped[2 * PAGE] == 1);
+  grown = mremap(grown, 4 * PAGE, 64 * PAGE, MREMAP_MAYMOVE);
+  for (long at = 0; at < 64 * PAGE; at += PAGE) EQUAL(grown[at], at < 4 * PAGE ? 2 : 0);
+  mprotect(hidden, PAGE, PROT_READ);
+  EQUAL(*hidden + (*heap)++, 6);
+  /* The stack can still grow. */
+  *(volatile char *)alloca(4 << 20) = 1;
+  printf("%p %p %p\n", grown, map(1, MAP_PRIVATE, -1), sbrk(PAGE));
+}
+
+SOLO_CASE(saved_shared_memory) {
+  int nameless = memfd_create("nameless", 0), named = open("mapped", O_RDWR | O_CREAT, 0600);
+  EQUAL(ftruncate(nameless, PAGE) + ftruncate(named, PAGE), 0);
+  char *all[] = {map(1, MAP_SHARED, -1), map(1, MAP_SHARED, nameless), map(1, MAP_SHARED, named)};
+  for (int i = 0; i < 3; i++) *all[i] = 'a';
+  pid_t child = CHILD(sleep(1); for (int i = 0; i < 3; i++)++ * all[i]);
+  checkpoint();
+  EQUAL(reap(child), 0);
+  for (int i = 0; i < 3; i++) EQUAL(*all[i], 'b');
+  char byte;
+  CHECK(read(nameless, &byte, 1) == 1 && byte == 'b');
+}
+
+SOLO_CASE(saved_segment) {
+  shmctl(shmget(1, PAGE, IPC_CREAT | 0600), IPC_RMID, NULL);
+  int id = shmget(2, PAGE, IPC_CREAT | 0600);
+  char *memory = shmat(id, NULL, 0);
+  *memory = 1;
+  checkpoint();
+  struct shmid_ds state;
+  EQUAL(shmget(2, 0, 0), id);
+  CHECK((*memory)++ == 1 && !shmctl(id, IPC_STAT, &state) && state.shm_nattch == 1);
+  shmctl(id, IPC_RMID, NULL);
+}
+
+static __thread int own_value;
+
+static void *keep_own_state(void *unused) {
+  char name[16];
+  volatile double third = 1;
+  double kept = third / 3;
+  own_value = 7;
+  prctl(PR_SET_NAME, "keeper");
+  sigset_t set = block_signal(SIGUSR2);
+  raise(SIGUSR2);
+  sleep(1);
+  prctl(PR_GET_NAME, name);
+  CHECK(own_value++ == 7 && kept == third / 3 && !strcmp(name, "keeper"));
+  EQUAL(sigtimedwait(&set, NULL, BRIEF_TIMESPEC), SIGUSR2);
+  printf("%ld\n", SYS(gettid));
+  return unused;
+}
+
+SOLO_CASE(saved_threads_and_signals) {
+  static char stack[1 << 16];
+  sigaltstack(&(stack_t){stack, 0, sizeof stack}, NULL);
+  catch_signal(SIGUSR1, SA_ONSTACK);
+  sigset_t set = block_signal(SIGRTMIN);
+  for (int i = 1; i <= 2; i++) sigqueue(getpid(), SIGRTMIN, (union sigval){i});
+  pthread_t keeper = start_thread(keep_own_state);
+  checkpoint();
+  siginfo_t info;
+  stack_t found;
+  for (int i = 1; i <= 2; i++) CHECK(sigwaitinfo(&set, &info) > 0 && info.si_value.sival_int == i);
+  CHECK(!raise(SIGUSR1) && caught == 1 && !sigaltstack(NULL, &found) && found.ss_sp == stack);
+  EQUAL(pthread_join(keeper, NULL), 0);
+  signal(SIGUSR1, SIG_DFL);
+}
+
+static void report_family(void) {
+  sleep(1);
+  dprintf(1, "%d %d %d %d\n", getpid(), getppid(), getpgrp(), getsid(0));
+}
+
+SOLO_CASE(saved_family) {
+  mkdir("folder", 0700);
+  EQUAL(chdir("folder") + setrlimit(RLIMIT_NOFILE, &(struct rlimit){50, 60}), 0);
+  umask(027);
+  pid_t zombie = CHILD(_exit(5)), leader = CHILD(setsid(); reap(CHILD(report_family())));
+  pid_t other = CHILD(setpgid(0, 0); execlp("sleep", "sleep", "2", NULL)),
+        stopped = CHILD(report_family());
+  kill(stopped, SIGSTOP);
+  /* Outside a jail, the supervisor would adopt the daemon. */
+  if (getpid() == 1) reap(CHILD(setsid(); CHILD(report_family())));
+  checkpoint();
+  struct rlimit files;
+  kill(stopped, SIGCONT);
+  CHECK(reap(zombie) == 5 && getpgid(other) == other && !reap(leader) && !reap(other) &&
+        !reap(stopped));
+  CHECK(!getrlimit(RLIMIT_NOFILE, &files) && files.rlim_cur == 50 && umask(0) == 027);
+  printf("%d %s %s\n", CHILD(), getcwd(NULL, 0), read_file("/proc/self/cmdline"));
+}
+
+static void print_status(const char *path) {
+  struct stat file;
+  EQUAL(lstat(path, &file), 0);
+  printf("%s %lu %o %ld %ld\n", path, file.st_ino, file.st_mode, file.st_size,
+         file.st_mtim.tv_nsec);
+}
+
+SOLO_CASE(saved_files) {
+  const char *names[] = {"changed", "removed", "renamed", "link", "folder", "folder/inner", "gone"};
+  mkdir("folder", 0750);
+  symlink("changed", "link");
+  for (int i = 0; i < 7; i++)
+    if (i != 3 && i != 4) write_file(names[i], names[i]);
+  int changed = open("changed", O_RDWR), copy = dup(changed), gone = open("gone", O_RDONLY);
+  EQUAL(lseek(changed, 3, SEEK_SET) + unlink("gone"), 3);
+  checkpoint();
+  for (int i = 0; i < 6; i++) print_status(names[i]);
+  CHECK(!strcmp(read_file("removed"), "removed") && !strcmp(read_file("link"), "changed") &&
+        access("new", F_OK));
+  expect_text(copy, "nged");
+  expect_text(changed, "");
+  expect_text(gone, "gone");
+  write_file("new", "new");
+  EQUAL(pwrite(changed, "XX", 2, 0) + unlink("removed") + rename("renamed", "link"), 2);
+  EQUAL(chmod("changed", 0) + unlink("folder/inner") + rmdir("folder") + symlink("/", "folder"), 0);
+}
+
+SOLO_CASE(saved_order_of_names) {
+  char name[16], batch[256];
+  for (int i = 0; i < 50; i++) write_file((sprintf(name, "%d", i), name), "");
+  checkpoint();
+  int folder = open(".", O_RDONLY);
+  while (SYS(getdents64, folder, batch, sizeof batch) > 0) puts(((struct dirent64 *)batch)->d_name);
+  for (int i = 0; i < 50; i += 7) unlink((sprintf(name, "%d", i), name));
+}
+
+SOLO_CASE(saved_locks) {
+  int whole = open("whole", O_RDWR | O_CREAT, 0600), part = open("part", O_RDWR | O_CREAT, 0600);
+  EQUAL(flock(whole, LOCK_EX) + fcntl(part, F_SETLK, &(struct flock){F_WRLCK, SEEK_SET, 2, 3}), 0);
+  checkpoint();
+  EQUAL(SYS(flock, open("whole", O_RDONLY), LOCK_SH | LOCK_NB), -EAGAIN);
+  struct flock found = {F_RDLCK};
+  EQUAL(reap(CHILD(fcntl(part, F_GETLK, &found); _exit(10 * found.l_start + found.l_len))), 23);
+}
+
+SOLO_CASE(saved_pipes_and_events) {
+  int open_pipe[2], closed_pipe[2], events[3], epoll = epoll_create1(0);
+  EQUAL(pipe2(open_pipe, O_NONBLOCK | O_CLOEXEC) + pipe(closed_pipe), 0);
+  EQUAL(write(open_pipe[1], "a", 1) + write(closed_pipe[1], "b", 1) + close(closed_pipe[1]), 2);
+  for (int i = 0; i < 3; i++) {
+    events[i] = eventfd(0, 0);
+    epoll_ctl(epoll, EPOLL_CTL_ADD, events[i],
+              &(struct epoll_event){EPOLLIN | EPOLLET, {.u32 = i}});
+  }
+  struct epoll_event ready[3];
+  eventfd_write(events[0], 1);
+  EQUAL(epoll_wait(epoll, ready, 3, 0), 1);
+  eventfd_write(events[2], 5);
+  eventfd_write(events[1], 1);
+  int timer = timerfd_create(CLOCK_MONOTONIC, 0);
+  timerfd_settime(timer, 0, &(struct itimerspec){.it_value = {1}}, NULL);
+  checkpoint();
+  eventfd_t count;
+  CHECK(epoll_wait(epoll, ready, 3, 0) == 2 && ready[0].data.u32 == 2 && ready[1].data.u32 == 1);
+  CHECK(!eventfd_read(events[2], &count) && count == 5 && !eventfd_read(timer, &count) &&
+        count == 1);
+  expect_text(open_pipe[0], "a");
+  EQUAL(SYS(read, open_pipe[0], &count, 1), -EAGAIN);
+  CHECK(fcntl(open_pipe[0], F_GETFD) == FD_CLOEXEC && fcntl(closed_pipe[0], F_GETFD) == 0);
+  expect_text(closed_pipe[0], "b");
+  expect_text(closed_pipe[0], "");
+}
+
+static struct sockaddr_in server = {AF_INET, 0x5050, {0x0100007f}};
+
+static int bind_server(int type) {
+  int fd = socket(AF_INET, type, 0);
+  EQUAL(bind(fd, (void *)&server, sizeof server), 0);
+  listen(fd, 5);
+  return fd;
+}
+
+static int connect_client(int type) {
+  int fd = socket(AF_INET, type, 0);
+  EQUAL(connect(fd, (void *)&server, sizeof server), 0);
+  return fd;
+}
+
+SOLO_CASE(saved_internet_sockets) {
+  int listener = bind_server(SOCK_STREAM), clients[3], served[3], value = 1;
+  int receiver = bind_server(SOCK_DGRAM), sender = connect_client(SOCK_DGRAM);
+  for (int i = 0; i < 3; i++) {
+    clients[i] = connect_client(SOCK_STREAM);
+    served[i] = accept(listener, NULL, NULL);
+    EQUAL(write(clients[i], "ask", 3), 3);
+  }
+  EQUAL(setsockopt(served[0], IPPROTO_TCP, TCP_NODELAY, &value, sizeof value), 0);
+  EQUAL(shutdown(clients[1], SHUT_WR) + close(clients[2]), 0);
+  checkpoint();
+  for (int i = 0; i < 3; i++) expect_text(served[i], "ask");
+  for (int i = 1; i < 3; i++) expect_text(served[i], "");
+  for (int i = 0; i < 2; i++) EQUAL(write(served[i], "tell", 4), 4);
+  for (int i = 0; i < 2; i++) expect_text(clients[i], "tell");
+  CHECK(!getsockopt(served[0], IPPROTO_TCP, TCP_NODELAY, &value, &(socklen_t){sizeof value}) &&
+        value);
+  EQUAL(write(sender, "datagram", 8), 8);
+  expect_text(receiver, "datagram");
+  struct sockaddr_in peer;
+  connect_client(SOCK_STREAM);
+  CHECK(accept(listener, (void *)&peer, &(socklen_t){sizeof peer}) > 0);
+  printf("%d\n", peer.sin_port);
+}
+
+SOLO_CASE(saved_ended_connections) {
+  int listener = bind_server(SOCK_STREAM), clients[2];
+  for (int i = 0; i < 2; i++) {
+    clients[i] = connect_client(SOCK_STREAM);
+    int served = accept(listener, NULL, NULL);
+    EQUAL(write(served, "last", 4), 4);
+    if (i == 0) shutdown(clients[i], SHUT_WR);
+    else setsockopt(served, SOL_SOCKET, SO_LINGER, &(struct linger){1, 0}, sizeof(struct linger));
+    close(served);
+  }
+  EQUAL(SYS(sendto, clients[1], "", 1, MSG_NOSIGNAL, NULL, 0), -ECONNRESET);
+  checkpoint();
+  for (int i = 0; i < 2; i++) {
+    expect_text(clients[i], "last");
+    expect_text(clients[i], "");
+    EQUAL(SYS(sendto, clients[i], "", 1, MSG_NOSIGNAL, NULL, 0), -EPIPE);
+  }
+}
+
+SOLO_CASE(saved_unix_sockets) {
+  int pair[2], listener = socket(AF_UNIX, SOCK_STREAM, 0), client = socket(AF_UNIX, SOCK_STREAM, 0);
+  struct sockaddr_un name = {AF_UNIX, "/tmp/socket"};
+  EQUAL(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) + write(pair[0], "a", 1) +
+            shutdown(pair[0], SHUT_WR),
+        1);
+  EQUAL(bind(listener, (void *)&name, sizeof name) + listen(listener, 1), 0);
+  checkpoint();
+  expect_text(pair[1], "a");
+  expect_text(pair[1], "");
+  EQUAL(write(pair[1], "b", 1) + connect(client, (void *)&name, sizeof name), 1);
+  expect_text(pair[0], "b");
+  struct ucred peer;
+  CHECK(!getsockopt(client, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof peer}) &&
+        peer.pid == getpid());
+  print_status(name.sun_path);
+  unlink(name.sun_path);
+}
+
+SOLO_CASE(unsaved_inotify) {
+  CHECK(inotify_init() > 0);
+  checkpoint();
+}
+
+SOLO_CASE(unsaved_waiting_connection) {
+  int listener = bind_server(SOCK_STREAM);
+  connect_client(SOCK_STREAM);
+  checkpoint();
+  CHECK(accept(listener, NULL, NULL) > 0);
+}
+
+SOLO_CASE(unsaved_hard_link) {
+  write_file("first", "");
+  EQUAL(link("first", "second"), 0);
+  checkpoint();
+}
