@@ -70,7 +70,8 @@ export class CodeWatch {
     // The script has yet to report the final reads.
     await clock.run(sleep(clock, milliseconds(2 * REPORT_PERIOD_MS)))
     const roots = [...new Set(this.nodes.map(({ root }) => root))]
-    this.nodeFunctions = roots.flatMap((root) => readNodeCoverage(supervisor.toHostPath(root)))
+    const read = () => roots.flatMap((root) => readNodeCoverage(supervisor.toHostPath(root)))
+    await supervisor.readFiles('coverage', read, (functions) => (this.nodeFunctions = functions))
   }
 
   private summarize(): CodeUse {
