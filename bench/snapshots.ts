@@ -82,7 +82,9 @@ const makeBranch = (nth: number): RunSpec =>
     options: { 'grace-ms': '5000' },
     timeLimitS: 1,
     schedule: {
-      calls: [{ at: 0.1 + nth / 1000, thread: 0, f: 'start', key: 0, value: { stages: ['queued'] } }],
+      calls: [
+        { at: 0.1 + nth / 1000, thread: 0, f: 'start', key: 0, value: { stages: ['queued'] } },
+      ],
       episodes: [],
     },
   })
