@@ -46,7 +46,9 @@ export const withSweep = (
 ): RunChooser => {
   if (listSweptFaults(hunt, catalog).size === 0) return chooser
   const sweep = new Sweep(hunt, catalog, state.nextSeed)
-  const isReplicated = catalog.systems.get(hunt.system)!.primaries !== undefined
+  const { primaries, dependencies } = catalog.systems.get(hunt.system)!
+  // The leader of an application is that of its database.
+  const isReplicated = primaries !== undefined && dependencies === undefined
   const aloneUntil =
     monotonicMs() + budgetMs * HEAD_START[isReplicated ? 'replicated' : 'application']
   /** How much more time the systematic runs have had than the random ones, since its head start. */

@@ -109,7 +109,7 @@ Fate note_packet(Dialogue *dialogue, bool is_from_opener, const Node *from, cons
   char kind[MAX_KIND];
   if (words.count > 1 || !previous->text[0]) strcpy(kind, words.text);
   else snprintf(kind, sizeof kind, "%s after %s", words.text, previous->text);
-  *previous = words;
+  if (words.count > 0 || previous->count == 0) *previous = words;
   Fate fate = note_request(dialogue, from, to, kind);
   if (is_from_opener) dialogue->open = requests;
   return fate;
