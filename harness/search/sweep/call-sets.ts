@@ -108,9 +108,17 @@ export class Sample {
     const possible = others.filter(
       (other) => other.thread !== call.thread && !(this.isRead(call) && this.isRead(other)),
     )
-    const rivals = groupByF(possible)
-      .map((group) => findBest(group, score)!)
-      .map((rival) => ({ call: rival, isRelated: scoreRelation(call, rival) >= RELATED }))
+    // Two equal writes hide their order, so an equal call races only as a retry, or if no other call is related.
+    const best = groupByF(possible).map(
+      (group) => findBest(group, (other) => (isRepeat(call, other) ? RELATED / 3 : score(other)))!,
+    )
+    const retry = this.retried.has(call.f)
+      ? possible.find((other) => isRepeat(call, other))
+      : undefined
+    const rivals = [...new Set([...best, ...(retry ? [retry] : [])])].map((rival) => ({
+      call: rival,
+      isRelated: scoreRelation(call, rival) >= RELATED,
+    }))
     // The final reads of a run cover its keys.
     const reads = call.key === undefined ? this.calls.filter((other) => this.isRead(other)) : []
     const looks = groupByF(reads)

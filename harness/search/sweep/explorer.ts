@@ -5,13 +5,15 @@
  * 1. A sample of the workload gives small sets of calls (`call-sets.ts`).
  * 2. Each set runs without faults, and each fault lists the points at which it could have acted.
  * 3. The set runs again for each new point. At a point that holds something back, it also runs with each rival call.
+ *    Each such point is also held once while the whole sample goes on.
  * 4. If a fault reveals new points, such as those of a retry or a recovery, these get a second fault.
  *
  * The idea of one fault at each distinct request is that of Filibuster (Meiklejohn et al., "Service-Level Fault Injection
  * Testing", 2021). Unlike Filibuster, this needs no instrumented client library.
  */
+
 import type { RunRecord } from '../../../results/run.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { PlannedCall, PlannedEpisode } from '../../../results/schedule.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Fault } from '../../plugin/fault.ts'
@@ -22,18 +24,25 @@ import { isBefore } from '../../run/schedule/times.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { type Agenda, type Goal, Lane, nameGoal } from './agenda.ts'
 import { type CallSet, rebindResults, Sample } from './call-sets.ts'
+import { isRepeat } from './relations.ts'
 import { findEndOfFaults, type Script, toPlannedCall, toSchedule, toScript } from './script.ts'
 
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
 const WATCH_S = { usual: 3, longest: 12 }
 /** How long a rival call runs while the first call is held, s. The long hold outlasts short leases. */
-const HOLD_S = { brief: 0.3, long: 6 }
+const HOLD_S = { brief: 0.3, busy: 0.7, long: 6 }
+/** Faults hit the sample only after this share of its time, so that its calls have built some state. */
+const WARM_UP_SHARE = 0.2
 /** The rival begins this long before a long hold ends, s. */
 const LATE_RIVAL_S = 1
 /** Sets up to this rank differ so much that each gets its probe, whatever the others have found. */
 const LIKELY_NEW_RANK = 0.2
 /** A probe without a new family of places counts as a run of this length, s. */
 const VAIN_PROBE_S = 25
+/** A request this long after the end of its call comes from a timer, s. */
+const TIMER_S = 1.2
+const MAX_SMALL_CALLS = 12
+const ORDER = 'order of two calls'
 const MAX_FAULTS = 2
 /** How often a set may be changed because it did not do what it did in the sample. */
 const MAX_REPAIRS = 4
@@ -56,6 +65,8 @@ const PENALTY = {
   unrelatedRival: 1.5,
   readingRival: 0.8,
   longHold: 1,
+  /** A request long after its call has ended often renews a lease. */
+  longHoldOfTimer: 0,
 }
 
 export interface ExplorerOptions {
@@ -78,6 +89,8 @@ interface Probe {
   readonly untilS: number
   readonly set?: CallSet
   readonly repairs?: number
+  /** Set if the script is the whole sample. */
+  readonly isBusy?: true
 }
 
 export class Explorer {
@@ -114,8 +127,13 @@ export class Explorer {
     this.sample = new Sample(recording.calls, catalog.workloads.get(run.workload)!.safe)
     for (const set of this.sample.chooseSets()) this.addSet(set)
     const calls = recording.calls.map((call) => toPlannedCall(call, call.at))
-    const script = { calls, after: [], episodes: [], fromS: 0 }
-    this.addProbe({ script, rank: PENALTY.load, untilS: run.timeLimitS })
+    const script = {
+      calls,
+      after: [],
+      episodes: [],
+      fromS: roundToTenthMs(WARM_UP_SHARE * run.timeLimitS),
+    }
+    this.addProbe({ script, rank: LIKELY_NEW_RANK, untilS: run.timeLimitS, isBusy: true })
   }
 
   private addSet(set: CallSet, repairs = 0): void {
@@ -137,7 +155,8 @@ export class Explorer {
   private learnProbe(probe: Probe, recording: Recording): void {
     const { set, repairs = 0 } = probe
     const repaired = set && repairs < MAX_REPAIRS ? this.repair(set, recording) : undefined
-    if (repaired === undefined) this.addPoints(probe, recording)
+    if (probe.isBusy) this.addBusyPoints(probe, recording)
+    else if (repaired === undefined) this.addPoints(probe, recording)
     else this.addSet(repaired, repairs + 1)
   }
 
@@ -162,6 +181,29 @@ export class Explorer {
     }
     if (probe.rank > LIKELY_NEW_RANK && this.families.size === families)
       this.probes.spentS += VAIN_PROBE_S
+  }
+
+  /** A request that is held while the sample goes on meets many rivals in one run, and more state than a small set has. */
+  private addBusyPoints({ script, untilS }: Probe, recording: Recording): void {
+    for (const point of this.listPoints(recording, script, untilS)) {
+      const { at, actsAt = at, pairRank } = point
+      const rank = this.background.has(point.place) ? PENALTY.background : 0
+      this.known.add(point.place)
+      this.addBranch(script, point, rank + PENALTY.load)
+      if (pairRank === undefined) continue
+      // No call may follow the hold, because it could repair what the held one breaks. A client that waits would make its calls then.
+      const waiting = recording.calls.filter((call) => call.at < actsAt && actsAt < call.endS)
+      const isInTime = (call: PlannedCall): boolean =>
+        call.at <
+        actsAt + (waiting.some(({ thread }) => thread === call.thread) ? 0 : 0.9 * HOLD_S.busy)
+      const held = {
+        ...script,
+        calls: script.calls.filter(isInTime),
+        episodes: [{ ...toEpisode(point), for: roundToTenthMs(actsAt - at + HOLD_S.busy) }],
+      }
+      const place = [point.fault, point.family ?? point.place].join('\n')
+      this.addGoal({ unit: ORDER, place, way: 'under load' }, held, rank + pairRank)
+    }
   }
 
   private findRankInFamily({ place, family = place }: Point): number {
@@ -210,6 +252,8 @@ export class Explorer {
   private addPairs(set: CallSet, point: Point, rank: number, isBackground: boolean): void {
     const script = toScript(set)
     const { at, actsAt = at } = point
+    const isLate = actsAt > script.fromS + (set.call.endS - set.call.at) + TIMER_S
+    const longHold = isLate ? PENALTY.longHoldOfTimer : PENALTY.longHold
     for (const { call: rival, isRelated } of set.rivals)
       for (const isLong of isRelated ? [false, true] : [false]) {
         const holdS = isLong ? HOLD_S.long : HOLD_S.brief + 2 * (rival.endS - rival.at)
@@ -222,10 +266,11 @@ export class Explorer {
         const penalty =
           (isRelated ? 0 : PENALTY.unrelatedRival) +
           (this.sample!.isRead(rival) ? PENALTY.readingRival : 0) +
-          (isLong ? PENALTY.longHold : 0)
+          (isLong ? longHold : 0)
         const first = isBackground ? 'background work' : set.call.f
-        const place = [first, rival.f, point.fault, point.place, isLong].join('\n')
-        const goal = { unit: 'order of two calls', place, way: `${first} and ${rival.f}` }
+        const second = isRepeat(set.call, rival) ? 'the same call' : rival.f
+        const place = [first, second, point.fault, point.place, isLong].join('\n')
+        const goal = { unit: ORDER, place, way: `${first} and ${second}` }
         this.addGoal(goal, pair, rank + penalty)
       }
   }
@@ -237,11 +282,10 @@ export class Explorer {
     learn?: (seen: Recording) => void,
   ): void {
     const { agenda, sample } = this.options
-    const kind = [
-      script.calls.map(({ f }) => f),
-      script.calls[0]?.key,
-      script.episodes.length,
-    ].join()
+    const { calls, episodes } = script
+    // The runs of the sample differ in their lengths, and still form one lane.
+    const fs = calls.length > MAX_SMALL_CALLS ? [] : calls.map(({ f }) => f)
+    const kind = [goal.unit, fs, calls[0]?.key, episodes.length].join()
     const lane = this.lanes.get(kind) ?? new Lane()
     this.lanes.set(kind, lane)
     const name = nameGoal(goal)

@@ -20,10 +20,10 @@ import { Explorer } from './explorer.ts'
 
 /** About 120 calls, from which the small runs take theirs. */
 const SAMPLE = { timeLimitS: 3, rate: 40 }
-const MIN_CLIENTS = 3
+const MIN_CLIENTS = 5
 const MAX_CONFIGURATIONS = 12
 /** Is added to the ranks of each further configuration. */
-const CONFIGURATION_RANK = 0.6
+const CONFIGURATION_RANK = 0.4
 
 /** Returns the faults that a hunt can search systematically; none if it has a schedule of its own, or another backend. */
 export const listSweptFaults = (hunt: Hunt, catalog: Catalog): ReadonlyMap<string, Fault> => {
