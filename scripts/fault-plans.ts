@@ -35,7 +35,9 @@ const formatType = (schema: Schema, indent: string): string => {
   if (schema.type === 'array') return `readonly ${formatType(schema.items as Schema, indent)}[]`
   if (schema.type === 'integer') return 'number'
   if (schema.type !== 'object') return String(schema.type)
-  const fields = Object.entries(schema.properties ?? {}).map(([key, field]) => {
+  if (schema.properties === undefined)
+    return `Readonly<Record<string, ${formatType(schema.additionalProperties as Schema, indent)}>>`
+  const fields = Object.entries(schema.properties).map(([key, field]) => {
     const mark = schema.required?.includes(key) ? '' : '?'
     return formatField(`${key}${mark}`, field as Schema, `${indent}  `)
   })

@@ -71,8 +71,7 @@ export interface FaultPlans {
     readonly nth: number
     readonly caller?: string
     readonly losesUnsynced?: true
-    readonly keeps?: {
-    }
+    readonly keeps?: Readonly<Record<string, string>>
     readonly duringRecovery?: true
   }
   /** Kills and restarts nodes repeatedly. */
@@ -173,8 +172,7 @@ export interface FaultPlans {
   /** Simulates a power failure: kills nodes and discards data that was not synced to disk. */
   readonly 'lose-unsynced': {
     readonly targets: Targets
-    readonly keeps?: {
-    }
+    readonly keeps?: Readonly<Record<string, string>>
   }
   /** Drops network packets, single ones or in bursts. */
   readonly loss: {
