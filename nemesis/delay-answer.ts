@@ -27,7 +27,7 @@ export default defineFault<RequestPlan, Hit, 'requests'>({
       from === CLIENTS
         ? []
         : [
-            toPoint('answered after a timeout', 1, DELAYS_S.usual, 0.1),
+            toPoint('answered after a timeout', 0.5, DELAYS_S.usual, 0.1),
             toPoint('answered after a long lease', 2, DELAYS_S.long),
           ],
     ),

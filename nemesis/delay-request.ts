@@ -26,8 +26,8 @@ export default defineFault<RequestPlan, Hit, 'requests'>({
       from === CLIENTS
         ? [toPoint('delayed past a timeout', 2, DELAYS_S.usual)]
         : [
-            toPoint('delayed', 0.25, DELAYS_S.brief, 0.3),
-            toPoint('delayed past a timeout', 1, DELAYS_S.usual),
+            toPoint('delayed', 0.7, DELAYS_S.brief, 0.3),
+            toPoint('delayed past a timeout', 0.25, DELAYS_S.usual),
           ],
     ),
   inject: (cluster, plan) => trapRequest(cluster, NAME, plan, { part: 'request', action: 'hold' }),

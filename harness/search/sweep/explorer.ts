@@ -30,7 +30,7 @@ import { findEndOfFaults, type Script, toPlannedCall, toSchedule, toScript } fro
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
 const WATCH_S = { usual: 3, longest: 12 }
 /** How long a rival call runs while the first call is held, s. The long hold outlasts short leases. */
-const HOLD_S = { brief: 0.3, busy: 0.7, long: 6 }
+const HOLD_S = { brief: 0.3, busy: 1.3, long: 6 }
 /** Faults hit the sample only after this share of its time, so that its calls have built some state. */
 const WARM_UP_SHARE = 0.2
 /** The rival begins this long before a long hold ends, s. */
@@ -42,6 +42,8 @@ const VAIN_PROBE_S = 25
 /** A request this long after the end of its call comes from a timer, s. */
 const TIMER_S = 1.2
 const MAX_SMALL_CALLS = 12
+/** The runs of the whole sample get the share of this many small sets, because each tests many calls. */
+const BUSY_LANES = 5
 const ORDER = 'order of two calls'
 const MAX_FAULTS = 2
 /** How often a set may be changed because it did not do what it did in the sample. */
@@ -64,7 +66,7 @@ const PENALTY = {
   secondFault: 1.3,
   unrelatedRival: 1.5,
   readingRival: 0.8,
-  longHold: 1,
+  longHold: 0.3,
   /** A request long after its call has ended often renews a lease. */
   longHoldOfTimer: 0,
 }
@@ -284,7 +286,8 @@ export class Explorer {
     const { agenda, sample } = this.options
     const { calls, episodes } = script
     // The runs of the sample differ in their lengths, and still form one lane.
-    const fs = calls.length > MAX_SMALL_CALLS ? [] : calls.map(({ f }) => f)
+    const isBusy = calls.length > MAX_SMALL_CALLS
+    const fs = isBusy ? [] : calls.map(({ f }) => f)
     const kind = [goal.unit, fs, calls[0]?.key, episodes.length].join()
     const lane = this.lanes.get(kind) ?? new Lane()
     this.lanes.set(kind, lane)
@@ -297,7 +300,8 @@ export class Explorer {
         goal,
         plan: () => this.planRun(script, findEndOfFaults(script)),
         learn: (result) => {
-          lane.spentS += Math.max(1, result.recording?.events.at(-1)?.at ?? 0)
+          lane.spentS +=
+            Math.max(1, result.recording?.events.at(-1)?.at ?? 0) / (isBusy ? BUSY_LANES : 1)
           if (!hasTested(result, script)) return
           agenda.cover(goal)
           if (result.recording && result.verdict.outcome === 'valid') learn?.(result.recording)

@@ -57,7 +57,7 @@ const listNewLeaves = ({ outcome, value, result }: RecordedOperation): readonly 
 }
 
 /** A few small numbers are equal by chance. So a field passes results on only if it does so nearly always, with several values. */
-const BORROWING = { share: 0.9, values: 3 }
+const BORROWING = { share: 0.8, values: 3 }
 
 export const findBorrowedFields = (calls: readonly RecordedOperation[]): readonly SampledCall[] => {
   const returned = calls.map((call) => new Set(listNewLeaves(call).map(({ value }) => value)))
@@ -71,7 +71,10 @@ export const findBorrowedFields = (calls: readonly RecordedOperation[]): readonl
     })),
   )
   const isBorrowed = (f: string, path: string): boolean => {
-    const all = uses.filter((use) => use.f === f && use.path === path)
+    // Only the first use of a value counts, because reads return what was written.
+    const all = uses
+      .filter((use) => use.f === f && use.path === path)
+      .filter((use, place, own) => own.findIndex(({ value }) => value === use.value) === place)
     const values = all.flatMap(({ isReturned, value }) => (isReturned ? [value] : []))
     const isVaried =
       typeof values[0] === 'string' ||
