@@ -83,6 +83,10 @@ export const addSecret = (value: string): void => {
   pattern = undefined
 }
 
+/** Whether a known secret contains this word. A text that has lost its digits and punctuation may still give a secret away. */
+export const isPartOfSecret = (word: string): boolean =>
+  [...spellings].some((spelling) => spelling.split(/[^\w-]+/).includes(word))
+
 export const isKnownSecret = (value: string): boolean => known.has(value)
 
 /** Learns the passwords in an address or a command. @returns whether there are any */

@@ -1,5 +1,7 @@
 /** A hunt executes many seeded runs until one breaks the promise, and minimizes that run. */
+
 import chalk from 'chalk'
+import { conclude } from '../../results/outcome.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
@@ -57,11 +59,22 @@ export const executeHunt = async (
         printLine(describeCounts(coverage))
       },
     })
-    const { coverage, summary } = hunted
-    if (summary.outcome === 'valid')
-      await coverage.functions.measureNode(opened.executor, coverage.tookMs, opened.signal)
-    return { ...hunted, hunt, minimized: await minimizeFound(hunted, opened, context) }
+    const summary = await measureNode(hunted, opened)
+    return { ...hunted, summary, hunt, minimized: await minimizeFound(hunted, opened, context) }
   })
+}
+
+/** Measures which functions of Node a valid hunt has reached. Returns the hunt's outcome, which a violation in these runs changes. */
+const measureNode = async (
+  { coverage, summary }: HuntResult,
+  { executor, queue, signal }: OpenedHunt,
+): Promise<HuntResult['summary']> => {
+  if (summary.outcome !== 'valid') return summary
+  queue?.withdrawAfter(coverage.tookMs)
+  const found = await coverage.functions.measureNode(executor, coverage.tookMs, signal)
+  if (found === undefined) return summary
+  const message = `a run with Node's coverage on has a violation, which does not replay without it: ${found}`
+  return conclude([{ code: 'too-few-verdicts', message }])
 }
 
 /** Minimizes the violation, if there is one. The violation is still reported if the minimized run cannot be stored. */

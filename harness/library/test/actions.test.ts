@@ -23,12 +23,16 @@ describe('the actions', () => {
       const actions = {
         create: unused,
         read: { input: ({ calls }: InputContext) => calls[0]?.result, run: unused },
+        review: {
+          input: ({ calls }: InputContext) => calls.find(({ action }) => action === 'read')?.input,
+          run: unused,
+        },
       }
       const calls = planned.map((f, at) => ({
         at: at / 10,
         thread: 0,
         f,
-        value: f === 'read' ? 'item-7' : 1,
+        value: f === 'create' ? 1 : 'item-7',
       }))
       await runStore({
         catalog,
@@ -46,6 +50,8 @@ describe('the actions', () => {
     }
     expect(await play('create', 'read')).toEqual(['create', 'read'])
     expect(await play('read', 'create')).toEqual(['create'])
+    expect(await play('create', 'read', 'review')).toEqual(['create', 'read', 'review'])
+    expect(await play('create', 'review')).toEqual(['create'])
   })
 
   test('fail the test by their own assertions', async () => {

@@ -1,4 +1,5 @@
 /** The workload of a test: it draws calls of the actions and queries, and asks the final queries until the system has settled. */
+import { isDeepStrictEqual } from 'node:util'
 import type { Call, HistoryEvent, Operation } from '../../../checkers/core/history/history.ts'
 import { NotInModel } from '../../../checkers/core/model.ts'
 import { createActionsChecker } from '../../../checkers/data-types/invariants/actions.ts'
@@ -216,20 +217,53 @@ const hasOrigin = ({ f, value }: Call, calls: readonly ActionCall[]): boolean =>
   )
 }
 
+/** An input that picks one of n calls shows a given one within this many times n draws, almost surely. */
+const DRAWS_PER_CALL = 12
+
+/** Whether the action could pick what this input refers to, given these calls. It may want an order that is paid, not only placed. */
+const couldDraw = (
+  { value }: Call,
+  source: Source,
+  calls: readonly ActionCall[],
+  random: Random,
+): boolean => {
+  const known = new Set(calls.flatMap(({ input, result }) => listLeaves([input, result])))
+  const shared = listLeaves(value).filter((leaf) => known.has(leaf))
+  const ids = shared.filter((leaf) => typeof leaf === 'string' && /\d/.test(leaf))
+  const wanted = ids.length > 0 ? ids : shared
+  // An input may spell its origin differently, as in a path. `hasOrigin` is then the only test.
+  if (wanted.length === 0) return true
+  for (let id = 1; id <= DRAWS_PER_CALL * (calls.length + 1); id++) {
+    let drawn: unknown
+    catchMessages(() => {
+      drawn = source.input({ id, random: random.fork(`trial ${id}`), calls })
+    })
+    if (listLeaves(drawn).some((leaf) => wanted.includes(leaf))) return true
+  }
+  return false
+}
+
 /** A minimized plan may keep a call, and drop the one that its input came from. Even a correct application would fail then. */
 const guardOrigins = (
   test: TestDefinition,
   random: Random,
   journal: Journal,
 ): NonNullable<Plan['guard']> => {
-  const dependent = listSources(test).flatMap((source) =>
-    readsCalls(source, random) ? [source.f] : [],
-  )
+  const dependent = listSources(test).filter((source) => readsCalls(source, random))
+  const isPossible = (call: Call): boolean => {
+    const source = dependent.find(({ f }) => f === call.f)
+    if (journal.hasDrawn || source === undefined) return true
+    const { calls } = journal
+    // The workload repeats calls whose input it could no longer draw.
+    const isRetry =
+      source.isRetried &&
+      calls.some(({ action, input }) => action === call.f && isDeepStrictEqual(input, call.value))
+    return hasOrigin(call, calls) && (isRetry || couldDraw(call, source, calls, random))
+  }
   return (client) => ({
     ...client,
     invoke: async (call, signal) => {
-      if (journal.hasDrawn || !dependent.includes(call.f) || hasOrigin(call, journal.calls))
-        return client.invoke(call, signal)
+      if (isPossible(call)) return client.invoke(call, signal)
       throw new DefiniteError('the plan lacks the call that this input came from')
     },
   })

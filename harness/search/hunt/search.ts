@@ -4,6 +4,7 @@
  */
 
 import type { BackendName } from '../../../results/backends.ts'
+import { defined } from '../../../results/defined.ts'
 import { hasReason, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
@@ -65,6 +66,8 @@ export class Search {
   private readonly fullRuns = new OutcomeTally()
   private readonly begunMs = monotonicMs()
   private readonly effectiveFaults = new Set<string>()
+  /** A violation that no replay has confirmed or refuted. */
+  private doubt: Reason | undefined
   private started = 0
   private errors = 0
   private isStopped = false
@@ -122,24 +125,47 @@ export class Search {
   /** Computes the outcome of the search. @param more additional reasons that make the outcome not valid */
   conclude(more: readonly Reason[], expect: string | undefined): CombinedConclusion {
     const interruption = this.options.signal.aborted ? [INTERRUPTION] : []
-    const reasons = [...interruption, ...more, ...this.findIdleFaults()]
+    const reasons = [
+      ...interruption,
+      ...more,
+      ...(this.doubt ? [this.doubt] : []),
+      ...this.findIdleFaults(),
+    ]
     return this.tally.conclude(reasons, expect, this.fullRuns.runs > 0 ? this.fullRuns : undefined)
   }
 
   /** A branch continues from a snapshot, and keeps no files. A violation or an error counts only if a run from the start has it too. */
   private async executeBranch(job: Job): Promise<RunResult> {
-    const { executor, signal } = this.options
+    const { executor, printLine, signal } = this.options
     const result = await executor.run(
       { ...job, keep: 'never', isRecorded: true, startsAnew: false },
       signal,
     )
     if (!['violation', 'error'].includes(result.verdict.outcome)) return result
-    const { recording } = result
-    return { ...(await executor.run(job, signal)), ...(recording && { recording }) }
+    const replay = await executor.run(job, signal)
+    if (result.verdict.valid === false && replay.verdict.valid !== false) {
+      const message = `a run from a snapshot has a violation (${describeResult(result)}), but its replay from the start is ${replay.verdict.outcome}`
+      printLine(message)
+      // A valid replay shows that the snapshot was to blame. Any other leaves the question open.
+      if (replay.verdict.outcome !== 'valid') this.doubt ??= { code: 'too-few-verdicts', message }
+    }
+    return { ...replay, ...defined({ recording: result.recording }) }
   }
 
   private findIdleFaults(): readonly Reason[] {
     const { runs, counts } = this.tally
+    if (
+      this.fullRuns.runs === 0 &&
+      this.effectiveFaults.size === 0 &&
+      counts.valid > 0 &&
+      counts.violation === 0
+    )
+      return [
+        {
+          code: 'fault-without-effect',
+          message: 'the search ended before its first fault; try a longer --budget',
+        },
+      ]
     const idle = this.options.hunt?.faults?.filter((name) => !this.effectiveFaults.has(name)) ?? []
     if (idle.length === 0 || counts.valid === 0 || counts.violation > 0) return []
     if (this.effectiveFaults.size > 0 && runs < RUNS_FOR_ALL_FAULTS) return []

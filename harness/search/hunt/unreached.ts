@@ -31,12 +31,16 @@ export class FunctionCoverage {
       .slice(0, MAX_REPEATED)
   }
 
-  /** Repeats at least one run, if any had Node. @param huntMs how long the hunt has taken */
+  /**
+   * Repeats at least one run, if any had Node.
+   * @param huntMs how long the hunt has taken
+   * @returns the violation that one of these runs has shown, if any
+   */
   async measureNode(
     executor: Pick<Executor, 'run'>,
     huntMs: number,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<string | undefined> {
     const end = monotonicMs() + REPEATING_SHARE * huntMs
     for (const { run } of this.candidates) {
       const job = {
@@ -46,11 +50,13 @@ export class FunctionCoverage {
         startsAnew: true,
         coversNode: true,
       } as const
-      const { code } = await executor.run(job, signal)
+      const { code, verdict } = await executor.run(job, signal)
+      if (verdict.valid === false) return `seed ${run.seed}: ${verdict.anomalies[0]?.summary}`
       this.merge(code)
       this.repeatedRuns += Number(code !== undefined)
-      if (monotonicMs() >= end || signal.aborted) return
+      if (monotonicMs() >= end || signal.aborted) break
     }
+    return undefined
   }
 
   describe(): readonly string[] {

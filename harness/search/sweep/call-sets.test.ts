@@ -72,14 +72,14 @@ test('a call with a key gets all earlier writes of that key, and no others', () 
   expect(times(find(sets, 4).before)).toEqual([1, 3])
 })
 
-test('only a call that the workload retries is retried', () => {
+test('a call that the sample retries comes first, and only that is retried', () => {
   const sets = choose([
-    ['order', 'order-1'],
+    ['order', 1],
     ['pay', { amount: 5 }],
-    ['order', 'order-1'],
-    ['pay', { amount: 5 }],
+    ['order', 2],
+    ['order', 2],
   ])
-  expect([times(find(sets, 0).after), times(find(sets, 1).after)]).toEqual([[0], []])
+  expect([times(find(sets, 2).after), times(find(sets, 1).after)]).toEqual([[3], []])
 })
 
 test('a call gets the ID that its origin returns in the smaller run', () => {

@@ -24,7 +24,7 @@ export interface CallSet {
   readonly call: Call
   /** For each `f`, the call of another client that is likeliest to touch the same thing. */
   readonly rivals: readonly { readonly call: Call; readonly isRelated: boolean }[]
-  /** A retry, if the workload makes such, and reads. */
+  /** A retry, if the sample has one of this call, and reads. */
   readonly after: readonly Call[]
   /** 0 if the set is the first with its `f`, and more the less it adds to the sets before it. */
   readonly rank: number
@@ -43,11 +43,13 @@ const findBest = <T>(items: readonly T[], score: (item: T) => number): T | undef
 const groupByF = (calls: readonly Call[]): readonly (readonly Call[])[] =>
   [...new Set(calls.map(({ f }) => f))].map((name) => calls.filter(({ f }) => f === name))
 
+/** The first set with a request gets its faults, and a lost answer matters most to a call that is then retried. */
+const countRetries = ({ call, after }: CallSet): number =>
+  after.filter(({ f }) => f === call.f).length
+
 export class Sample {
   private readonly calls: readonly Call[]
   private readonly setUp: readonly Call[]
-  /** The `f` of each write that the workload repeats. */
-  private readonly retried: ReadonlySet<string>
 
   /** @param safe the `f` of each call without side effects */
   constructor(
@@ -57,14 +59,6 @@ export class Sample {
     const calls = findBorrowedFields(recorded)
     this.calls = calls
     this.setUp = calls.length === 0 ? [] : (findSetupCalls(calls) as readonly Call[])
-    // Equal small numbers are a coincidence, but an equal ID is not.
-    const repeats = calls.filter(
-      (call, at) =>
-        !this.isRead(call) &&
-        listLeaves(call.value).some(({ value }) => typeof value === 'string' && /\d/.test(value)) &&
-        calls.slice(0, at).some((other) => isRepeat(call, other)),
-    )
-    this.retried = new Set(repeats.map(({ f }) => f))
   }
 
   isRead({ f }: Call): boolean {
@@ -76,7 +70,7 @@ export class Sample {
     let left = this.calls
       .map((call) => this.surround(call))
       .filter(({ before }) => before.length <= MAX_BEFORE + this.setUp.length)
-      .toSorted((a, b) => a.before.length - b.before.length)
+      .toSorted((a, b) => a.before.length - b.before.length || countRetries(b) - countRetries(a))
       .map((set) => ({ set, features: listFeatures(set) }))
     const chosen: CallSet[] = []
     while (chosen.length < MAX_SETS) {
@@ -112,9 +106,8 @@ export class Sample {
     const best = groupByF(possible).map(
       (group) => findBest(group, (other) => (isRepeat(call, other) ? RELATED / 3 : score(other)))!,
     )
-    const retry = this.retried.has(call.f)
-      ? possible.find((other) => isRepeat(call, other))
-      : undefined
+    const repeats = this.isRead(call) ? [] : others.filter((other) => isRepeat(call, other))
+    const retry = repeats.find((other) => possible.includes(other))
     const rivals = [...new Set([...best, ...(retry ? [retry] : [])])].map((rival) => ({
       call: rival,
       isRelated: scoreRelation(call, rival) >= RELATED,
@@ -128,7 +121,7 @@ export class Sample {
       before,
       call,
       rivals,
-      after: [...(this.retried.has(call.f) ? [call] : []), ...looks],
+      after: [...repeats.slice(0, 1), ...looks],
       rank: 0,
     }
   }

@@ -14,6 +14,7 @@
 
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedCall, PlannedEpisode } from '../../../results/schedule.ts'
+import { testsProgram } from '../../../results/user-system.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Fault } from '../../plugin/fault.ts'
@@ -124,8 +125,8 @@ export class Explorer {
     const { sample: run, catalog } = this.options
     // Faults prove nothing about a system that does not work without them.
     if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return
-    // A program that keeps nothing on its disk offers no place for a fault.
-    if (recording.events.every(({ type }) => type === 'boot')) return
+    // A program offers no place for a fault unless it syncs. Otherwise its files may be mere logs, and it promises no restart.
+    if (testsProgram(run) && !recording.events.some(({ type }) => type === 'sync')) return
     this.sample = new Sample(recording.calls, catalog.workloads.get(run.workload)!.safe)
     for (const set of this.sample.chooseSets()) this.addSet(set)
     const calls = recording.calls.map((call) => toPlannedCall(call, call.at))
@@ -144,12 +145,19 @@ export class Explorer {
   }
 
   private addProbe(probe: Probe): void {
-    this.options.agenda.add({
+    const { agenda, sample } = this.options
+    const place = JSON.stringify([sample.seed, probe.script, probe.untilS])
+    // The points of a run are unknown until it is recorded, so the summary counts these runs too.
+    const goal = { unit: 'small run', place, way: 'recorded' }
+    agenda.add({
       rank: this.options.rank + probe.rank + PENALTY.probe,
+      ...(probe.script.calls.length > 0 && { goal }),
       ...(probe.rank > LIKELY_NEW_RANK && { lane: this.probes }),
       plan: () => this.planRun(probe.script, probe.untilS),
       learn: ({ recording, verdict }) => {
-        if (recording && verdict.outcome !== 'violation') this.learnProbe(probe, recording)
+        if (recording === undefined) return
+        if (agenda.has(goal)) agenda.cover(goal)
+        if (verdict.outcome !== 'violation') this.learnProbe(probe, recording)
       },
     })
   }

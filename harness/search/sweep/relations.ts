@@ -11,12 +11,22 @@ export interface Leaf {
   readonly value: string | number
 }
 
-export const listLeaves = (value: Json, field = '', path = ''): readonly Leaf[] => {
+const findLeaves = (value: Json, field = '', path = ''): readonly Leaf[] => {
   if (typeof value === 'string' || typeof value === 'number') return [{ field, path, value }]
   if (typeof value !== 'object' || value === null) return []
   return Object.entries(value).flatMap(([name, part]) =>
-    listLeaves(part, Array.isArray(value) ? field : name, `${path}/${name}`),
+    findLeaves(part, Array.isArray(value) ? field : name, `${path}/${name}`),
   )
+}
+
+/** Each call is compared with each other, so a large value counts only with its beginning. */
+const MAX_LEAVES = 50
+const knownLeaves = new WeakMap<object, readonly Leaf[]>()
+
+export const listLeaves = (value: Json): readonly Leaf[] => {
+  if (typeof value !== 'object' || value === null) return findLeaves(value)
+  if (!knownLeaves.has(value)) knownLeaves.set(value, findLeaves(value).slice(0, MAX_LEAVES))
+  return knownLeaves.get(value)!
 }
 
 /** Returns a value in which some numbers and texts are replaced. */
@@ -81,11 +91,11 @@ export const findBorrowedFields = (calls: readonly RecordedOperation[]): readonl
       new Set(values).size >= Math.min(BORROWING.values, all.length)
     return isVaried && values.length >= BORROWING.share * all.length
   }
+  const fields = new Map(uses.map((use) => [`${use.f} ${use.path}`, use]))
+  const borrowed = [...fields.values()].filter(({ f, path }) => isBorrowed(f, path))
   return calls.map((call) => ({
     ...call,
-    borrowed: listLeaves(call.value).flatMap(({ path }) =>
-      isBorrowed(call.f, path) ? [path] : [],
-    ),
+    borrowed: borrowed.flatMap(({ f, path }) => (f === call.f ? [path] : [])),
   }))
 }
 

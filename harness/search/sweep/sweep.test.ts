@@ -56,7 +56,7 @@ const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true)
   }
   return {
     runs: runs.filter(({ schedule }) => schedule.episodes.length > 0),
-    lines: describeSweep(sweep.measure()),
+    lines: describeSweep(sweep.measure()).slice(1),
   }
 }
 
@@ -68,7 +68,7 @@ test('each distinct request is lost once, the last one of a call first, and back
     'lose-request POLL',
   ])
   expect(runs.map(({ schedule }) => schedule.calls!.length).slice(0, 2)).toEqual([1, 1])
-  expect(lines).toEqual(['  3 kinds of requests: 3 lost; all done'])
+  expect(lines).toEqual(['  3 kinds of requests: 3 lost; none left'])
 })
 
 test('a request that only a fault reveals gets a second fault', () => {
@@ -99,6 +99,10 @@ test('a second call runs while the first one waits for each of its answers', () 
 test('a run whose fault had no effect covers nothing', () => {
   const { lines } = search(['lose-request'], (run) => !describeFaults(run).includes('READ'))
   expect(lines).toEqual(['  3 kinds of requests: 2 lost; 1 run left'])
+})
+
+test('the sample of a high rate lasts long enough to be planned', () => {
+  expect(new Sweep({ ...hunt, rate: 500 }, catalog, 1).next()).toMatchObject({ timeLimitS: 1 })
 })
 
 test('there is no systematic search in containers, with a schedule, or with other faults', () => {

@@ -97,18 +97,30 @@ export class Sweep {
     return this.agenda.measure()
   }
 
+  /** Returns a workload with options that no configuration has had. */
+  private chooseConfiguration(seed: number) {
+    const { variety, configurations } = this
+    if (configurations.size === MAX_CONFIGURATIONS) return undefined
+    for (const _ of variety.workloads) {
+      const workload = variety.chooseWorkload()
+      const options = variety.chooseOptions(workload, seed)
+      variety.add({ workload, options })
+      const name = JSON.stringify([workload, options])
+      if (configurations.has(name)) continue
+      configurations.add(name)
+      return { workload, options }
+    }
+    return undefined
+  }
+
   private addConfiguration(): void {
     const { hunt, catalog, agenda, configurations, system } = this
     const seed = (this.seed + configurations.size) % (MAX_SEED + 1)
-    const workload = this.variety.chooseWorkload()
-    const options = this.variety.chooseOptions(workload, seed)
     const rank = configurations.size * CONFIGURATION_RANK
-    const name = JSON.stringify([workload, options])
-    this.hasNewConfigurations =
-      !configurations.has(name) && configurations.size < MAX_CONFIGURATIONS
-    if (!this.hasNewConfigurations) return
-    configurations.add(name)
-    this.variety.add({ workload, options })
+    const chosen = this.chooseConfiguration(seed)
+    this.hasNewConfigurations = chosen !== undefined
+    if (chosen === undefined) return
+    const { workload, options } = chosen
     // Two workers of an application show all that three do, and cost less.
     const isApplication = system.dependencies !== undefined && system.sizes.allowed.includes(2)
     const nodes = hunt.nodes ?? (isApplication ? 2 : system.sizes.default)
@@ -122,7 +134,10 @@ export class Sweep {
       seed,
       catalog,
     )
-    const timeLimitS = (SAMPLE.timeLimitS * SAMPLE.rate) / Math.max(drawn.rate, SAMPLE.rate / 10)
+    const timeLimitS = Math.max(
+      1,
+      (SAMPLE.timeLimitS * SAMPLE.rate) / Math.max(drawn.rate, SAMPLE.rate / 10),
+    )
     const sample = planRun({ ...drawn, timeLimitS, schedule: { episodes: [] } }, catalog)
     const topology = buildTopology(system, nodes, hunt.systemVersion)
     new Explorer({
@@ -147,5 +162,5 @@ export const describeSweep = (units: readonly UnitCoverage[]): readonly string[]
       ' of ',
     )
     const ways = Object.entries(tried).map(([way, count]) => `${count} ${way}`)
-    return `  ${name}: ${ways.join(', ') || 'none tried'}; ${left === 0 ? 'all done' : `${pluralize(left, 'run')} left`}`
+    return `  ${name}: ${ways.join(', ') || 'none tried'}; ${left === 0 ? 'none left' : `${pluralize(left, 'run')} left`}`
   })

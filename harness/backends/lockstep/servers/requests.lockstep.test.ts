@@ -1,6 +1,8 @@
 /** Requests between two jails: how the supervisor names them, and what a trap does to them, as Python programs see it. */
+
 import { expect, test } from 'vitest'
 import { seconds, sleep } from '../../../base/clock.ts'
+import { addSecret } from '../../../base/secrets.ts'
 import type { RequestTrap } from '../../../plugin/capabilities/requests.ts'
 import type { RecordedEvent } from '../../../plugin/recording.ts'
 import { withTwoNodes } from '../testing/two-nodes.ts'
@@ -74,6 +76,12 @@ ask(s, b" ".join(bytes([97 + n % 26, 97 + n // 26]) * 3 for n in range(50)))`)
     'a: about 96 bytes after EVALSHA ab12ab queue wait',
     expect.stringMatching(/^a: aaaaaa bababa .{70,90} #[\da-f]{4}$/),
   ])
+})
+
+test('the words of a request end before a secret', async () => {
+  addSecret('Correct!Horse!Battery')
+  const { sent, hit } = await talk('ask(connect(), b"AUTH default Correct!Horse!Battery")', {})
+  expect([sent, hit?.words]).toEqual([['a: AUTH default'], 'AUTH default'])
 })
 
 test('what a server sends by itself is a request too', async () => {

@@ -1,10 +1,19 @@
 /** Records the requests between jails, and sets traps for them (`supervisor/traps.c`). */
+
 import { type Clock, milliseconds } from '../../../base/clock.ts'
+import { isPartOfSecret } from '../../../base/secrets.ts'
 import type { Requests, RequestTrap, SentRequest } from '../../../plugin/capabilities/requests.ts'
 import type { Lockstep } from '../environment.ts'
 
 /** In the order of `supervisor/network.h`. */
 const ACTIONS: readonly RequestTrap['action'][] = ['pass', 'lose', 'hold']
+
+/** Words go into plans and reports. A plan needs only the first ones of its request, so this drops all from the first secret on. */
+const withoutSecrets = (words: string): string => {
+  const all = words.split(' ')
+  const first = all.findIndex(isPartOfSecret)
+  return first === -1 ? words : all.slice(0, first).join(' ')
+}
 
 export class SupervisedRequests implements Requests {
   private lastId = 0
@@ -17,16 +26,22 @@ export class SupervisedRequests implements Requests {
     private readonly names: readonly string[],
   ) {
     const { supervisor, clock, record } = lockstep
-    const name = (from: number, to: number) => ({ from: names[from]!, to: names[to]! })
+    const describe = (from: number, to: number, words: string): SentRequest => ({
+      from: names[from]!,
+      to: names[to]!,
+      words: withoutSecrets(words),
+    })
     supervisor.listen('trapped', ({ id, from, to, words }, time) =>
-      clock.after(time - clock.now(), () => this.waiting.get(id)?.({ ...name(from, to), words })),
+      clock.after(time - clock.now(), () => this.waiting.get(id)?.(describe(from, to, words))),
     )
     if (record === undefined) return
     supervisor.send('record_requests', {})
     supervisor.listen('request', ({ number, from, to, words }, time) =>
-      record({ type: 'request', number, ...name(from, to), words }, time),
+      record({ type: 'request', number, ...describe(from, to, words) }, time),
     )
-    supervisor.listen('answer', (answer, time) => record({ type: 'answer', ...answer }, time))
+    supervisor.listen('answer', ({ number, words }, time) =>
+      record({ type: 'answer', number, words: withoutSecrets(words) }, time),
+    )
   }
 
   async trap(owner: string, trap: RequestTrap, waitMs: number): Promise<SentRequest | undefined> {
