@@ -7,6 +7,7 @@
  *
  * `--write` saves the medians for the table in docs/reference/faults.md (`npx tsx scripts/docs.ts`).
  */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Json } from '../checkers/shared/fault-events.ts'
@@ -15,6 +16,7 @@ import { loadCatalog } from '../harness/base/catalog.ts'
 import { monotonicMs } from '../harness/base/clock.ts'
 import { messageOf } from '../harness/base/errors.ts'
 import { random } from '../harness/base/random.ts'
+import { SUPERVISOR_ABILITIES } from '../harness/plugin/capabilities/abilities.ts'
 import type { Fault } from '../harness/plugin/fault.ts'
 import type { Topology } from '../harness/plugin/topology.ts'
 import { buildTopology } from '../harness/run/schedule/topology.ts'
@@ -29,7 +31,7 @@ const main = async (): Promise<void> => {
   const { systems, faults } = await loadCatalog()
   const requested = process.argv.slice(2).filter((argument) => faults.has(argument))
   const inContainers = (name: string): boolean =>
-    !faults.get(name)!.needs.some((need) => need === 'breakpoint' || need === 'preemption')
+    !faults.get(name)!.needs.some((need) => SUPERVISOR_ABILITIES.includes(need))
   const names = requested.length > 0 ? requested : [...faults.keys()].filter(inContainers)
   const system = systems.get('etcd')!
   const topology = buildTopology(system, NODES)

@@ -47,6 +47,8 @@ const canRunServersOnVirtualTime = async (
   remark: Preferences['remark'],
 ): Promise<boolean> => {
   if (target.source === undefined) return false
+  // The engine builds the images. If it is missing, the backend of containers explains that.
+  if ((await findObstacle(backends.docker, { hasServers: true })) !== undefined) return false
   const refusal = backends.lockstep.refuse({ target })
   const obstacle = refusal
     ? `virtual time ${refusal}`

@@ -1,6 +1,6 @@
 /** Explains why a fault cannot be injected, or could not be healed, on containers that another program has started. */
 import type { ContainerInspectInfo } from 'dockerode'
-import type { Ability } from '../../plugin/capabilities/abilities.ts'
+import { type Ability, SUPERVISOR_ABILITIES } from '../../plugin/capabilities/abilities.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import { UNLIMITED_BYTES } from './resources.ts'
 
@@ -26,6 +26,7 @@ export const findObstacle = (
   active: readonly PlannedFault[],
   containers: readonly InspectedContainer[],
 ): string | undefined => {
+  if (needsAny(fault, ...SUPERVISOR_ABILITIES)) return 'it needs virtual time'
   if (needsAny(fault, 'files', 'volume', 'disk-rate') || fault.harm === 'deletes-data')
     return `schism touches only data in volumes that it has created; ${START_CLUSTER_ADVICE}`
   if (needsAny(fault, 'membership', 'spare', 'versions'))

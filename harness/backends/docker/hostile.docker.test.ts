@@ -1,4 +1,5 @@
 /** Tests that a malicious node (`testing/hostile-node.pl`) cannot use faults to attack the host. */
+
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
@@ -21,6 +22,7 @@ import { messageOf } from '../../base/errors.ts'
 import { succeeds } from '../../base/promises.ts'
 import { random } from '../../base/random.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
+import { SUPERVISOR_ABILITIES } from '../../plugin/capabilities/abilities.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import type { RunningCluster } from '../cluster.ts'
@@ -99,8 +101,7 @@ const skippedAbilities: readonly Ability[] = [
   'reset',
   'membership',
   'versions',
-  'breakpoint',
-  'preemption',
+  ...SUPERVISOR_ABILITIES,
 ]
 
 type Fields = Readonly<Record<string, Json>>

@@ -34,6 +34,9 @@ export const abilities = {
 } as const
 export type Ability = keyof typeof abilities
 
+/** Only the supervisor of virtual time has these. */
+export const SUPERVISOR_ABILITIES: readonly Ability[] = ['breakpoint', 'requests', 'preemption']
+
 /** For each capability of a cluster: the abilities that a fault uses through it. */
 interface AbilitiesByCapability {
   network: 'partition'

@@ -17,8 +17,13 @@ const hunt: Hunt = {
   abilities: lockstepBackend.listAbilities({}),
 }
 
-const START = { f: 'start', key: 0, value: { stages: ['step'] } }
-const SAMPLE = [0, 1].map((thread) => ({ ...START, thread, at: 0.1 + thread }))
+const START = { f: 'start', key: 0 }
+const SAMPLE = [0, 1].map((thread) => ({
+  ...START,
+  value: { stages: Array(1 + thread).fill('step') },
+  thread,
+  at: 0.1 + thread,
+}))
 
 const describeFaults = ({ schedule }: RunRecord): string =>
   schedule.episodes.map(({ fault, plan }) => `${fault} ${Object(plan).request}`).join(' + ')
