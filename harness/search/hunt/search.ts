@@ -144,7 +144,7 @@ export class Search {
     if (!['violation', 'error'].includes(result.verdict.outcome)) return result
     const replay = await executor.run(job, signal)
     if (result.verdict.valid === false && replay.verdict.valid !== false) {
-      const message = `a run from a snapshot has a violation (${describeResult(result)}), but its replay from the start is ${replay.verdict.outcome}`
+      const message = `a branch has a violation (${describeResult(result)}), but its replay is ${replay.verdict.outcome}`
       printLine(message)
       // A valid replay shows that the snapshot was to blame. Any other leaves the question open.
       if (replay.verdict.outcome !== 'valid') this.doubt ??= { code: 'too-few-verdicts', message }
