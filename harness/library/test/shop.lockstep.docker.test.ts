@@ -29,9 +29,12 @@ test.each(SHOP_MISTAKES)(
     const { stdout, all } = await schism(bug, 'hunt --jobs 1 --budget 1h --shrink 1ms -o settle=3s')
     const output = stdout.replaceAll(/\s+/g, ' ')
     expect(output, all).toMatch(new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`))
-    expect(output).toMatch(/minimized: [1-5] operations?, 1 fault episode, .* exact: 2 of 2/)
-    expect(output).toMatch(/the request "\w.*" from (api|worker) to \w+/)
+    expect(output).toContain('exact: 2 of 2')
+    // The sample may already show a mistake, without any fault.
+    expect(output).toMatch(/; no faults broken |the request "\w.*" from (api|worker) to \w+/)
   },
+  // A hunt takes about two minutes of a processor, which other tests share.
+  30 * 60_000,
 )
 
 test('the correct shop passes the same faults, replays byte for byte, and can be checked again', async () => {

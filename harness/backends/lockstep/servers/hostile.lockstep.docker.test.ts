@@ -21,7 +21,10 @@ import { listLockstepAbilities } from '../support.ts'
 import system from '../testing/hostile-system.ts'
 
 const planEveryFault = async () => {
-  const abilities = listLockstepAbilities({})
+  // This node is a script without connections, so it offers no request and no native thread.
+  const abilities: readonly string[] = listLockstepAbilities({}).filter(
+    (ability) => ability !== 'requests' && ability !== 'preemption',
+  )
   const faults = [...(await loadPlugIns('faults'))].filter(([, { needs }]) =>
     needs.every((ability) => abilities.includes(ability)),
   )
