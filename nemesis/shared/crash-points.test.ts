@@ -3,8 +3,13 @@ import type { RecordedRun, UnsyncedChange } from '../../harness/index.ts'
 import { listPointsAtRest, listPointsAtSyncs } from './crash-points.ts'
 
 const write = (position: number, file: string, precedesSend = false): UnsyncedChange => ({
-  ...{ position, action: 'write', file, detail: `${position}` },
-  ...{ needs: [], canTear: false, precedesSend },
+  position,
+  action: 'write',
+  file,
+  detail: `${position}`,
+  needs: [],
+  canTear: false,
+  precedesSend,
 })
 
 const sync = (at: number, node: string, file: string, changes = [write(1, file)]) =>
@@ -13,7 +18,10 @@ const sync = (at: number, node: string, file: string, changes = [write(1, file)]
 const replicas = ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true }))
 
 const toRun = (events: RecordedRun['events'], more: Partial<RecordedRun> = {}): RecordedRun => ({
-  ...{ calls: [], events, fromS: 0, untilS: 9 },
+  calls: [],
+  events,
+  fromS: 0,
+  untilS: 9,
   topology: { members: replicas, hasPrimaries: false },
   ...more,
 })

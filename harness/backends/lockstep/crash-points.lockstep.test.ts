@@ -32,7 +32,12 @@ const run = (mode: string, episodes: PlannedEpisode[], job: Partial<Job> = {}) =
     const spec = {
       ...({ system: 'paged-kv.py', backend: 'lockstep', workload: 'lin-kv' } as const),
       userSystem: { program: `python3 -S '${script}' ${mode}`, workload: 'lin-kv' },
-      ...{ options: {}, seed: 1, nodes: 1, concurrency: 2, timeLimitS: 5, operationTimeoutMs: 500 },
+      options: {},
+      seed: 1,
+      nodes: 1,
+      concurrency: 2,
+      timeLimitS: 5,
+      operationTimeoutMs: 500,
       ...({
         faults: [],
         assertions: 'on',

@@ -49,7 +49,12 @@ const SHOW = "tr -d '\\0' <f"
 test('any set of pages can survive, but a page keeps its changes in order', async () => {
   const write = `truncate -s 8192 f; sync f; ${put(0, 'a')}; ${put(1, 'b')}; ${put(0, 'c')}`
   expect(await mapStates(write, SHOW, 'ext4', ['3'])).toEqual({
-    ...{ none: '', '1': 'a', '2': 'b', '1-2': 'ab', '1, 3': 'c', all: 'cb' },
+    none: '',
+    '1': 'a',
+    '2': 'b',
+    '1-2': 'ab',
+    '1, 3': 'c',
+    all: 'cb',
     '3': 'c',
   })
 })
