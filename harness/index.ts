@@ -28,7 +28,12 @@ export { random } from './base/random.ts'
 export type { CiOptions } from './commands/ci/config.ts'
 export { type CheckerDeclaration, defineChecker } from './judge/define-checker.ts'
 export type * from './plugin/assertions.ts'
-export type * from './plugin/capabilities/abilities.ts'
+export type {
+  Ability,
+  abilities,
+  Capability,
+  CapabilityFor,
+} from './plugin/capabilities/abilities.ts'
 export type * from './plugin/capabilities/breakpoints.ts'
 export type * from './plugin/capabilities/clocks.ts'
 export type * from './plugin/capabilities/disks.ts'
