@@ -26,7 +26,8 @@ const RECENT_CALLS = 4
 /** A system that still makes progress gets this many settling times. */
 const MAX_SETTLING_TIMES = 10
 const TRIAL_DRAWS = 20
-const POLL_MS = 500
+/** The pause between two rounds of final queries. It grows while no answer changes, because a hunt pays for each round in each run. */
+const POLL_MS = { shortest: 500, longest: 5000 }
 
 /** The operations that have ended so far. */
 class Journal {
@@ -163,6 +164,22 @@ const needsAnswer = (
   }
 }
 
+/** Returns the time until the next round. That round falls on the end of a wait, so that no run gets longer. */
+const choosePauseMs = (
+  names: readonly string[],
+  { answers }: Journal,
+  settleMs: number,
+): number => {
+  const pauses = names.map((name) => {
+    const own = answers.filter(({ invoke }) => invoke.f === name)
+    const unchangedMs = own.length === 0 ? 0 : measureUnchangedMs(own, (value) => value)
+    const watchedMs = own.length === 0 ? 0 : (own.at(-1)!.invoke.time - own[0]!.invoke.time) / 1e6
+    const ends = [STABLE_MS - unchangedMs, settleMs - unchangedMs, settleMs - watchedMs]
+    return Math.min(3 * unchangedMs, ...ends.filter((ms) => ms > 0))
+  })
+  return Math.ceil(Math.max(POLL_MS.shortest, Math.min(POLL_MS.longest, ...pauses)))
+}
+
 /** Asks the queries in rounds. A round begins when the one before has ended. */
 const generateFinalQueries = (test: TestDefinition, journal: Journal, settleMs: number) => {
   const queries = Object.entries(test.invariants ?? {}).filter(([, { query }]) => query)
@@ -175,7 +192,12 @@ const generateFinalQueries = (test: TestDefinition, journal: Journal, settleMs: 
       // An invariant that holds is asked again while others do not, because the system has not settled yet.
       const asked = queries.filter((one) => open.includes(one) || one[1].settling)
       const calls = sequence(...asked.map(([f]) => once<Call>({ f, value: null })))
-      const paced = begun === undefined ? calls : later(milliseconds(POLL_MS), calls)
+      const pauseMs = choosePauseMs(
+        asked.map(([name]) => name),
+        journal,
+        settleMs,
+      )
+      const paced = begun === undefined ? calls : later(milliseconds(pauseMs), calls)
       return sequence(paced, round(begun ?? context.time)).step(context)
     },
     update() {
