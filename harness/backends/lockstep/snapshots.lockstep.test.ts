@@ -124,6 +124,17 @@ test('a run whose earlier branch has mounted something starts from the beginning
   expect(journal.counts.problems).toEqual(['the mounts have changed'])
 })
 
+test('a restore spares the files of the host in a mount that a branch has moved', async () => {
+  const folder = mkdtempSync('/tmp/schism-project-')
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'precious'), '')
+  const journal = openJournal()
+  const options = { journal, mounts: [[folder, '/above/project']] } as const
+  const argv = ['sh', '-c', 'read line; mv /above /moved; ls /moved/project']
+  for (const line of 'abc') expect((await runBranch(argv, line, options)).output).toBe('precious\n')
+  expect(journal.counts.problems).toEqual([expect.stringContaining('cannot remove moved')])
+})
+
 test('a run sees its own changes of files, and not those of the runs before it', async () => {
   const journal = openJournal()
   for (const text of ['a', 'b', 'c', 'b']) {

@@ -90,7 +90,7 @@ Loss cut_power(Unsynced *log, uint64_t seed);
 void test_power_failure(int folder, bool *has_lost_unsynced, bool *has_kept_synced);
 
 /* restore.c */
-void remove_recursively(int parent, const char *name);
+bool remove_recursively(int parent, const char *name);
 void restore_names(Unsynced *log);
 
 /* disk.c */

@@ -28,6 +28,8 @@ typedef struct {
 bool find_path(int fd, char path[PATH_MAX]);
 int reopen(int fd, int flags);
 int open_in_root(int root, const char *path, int flags, mode_t mode);
+int open_without_links(int root, const char *path, int flags, mode_t mode);
+int open_subfolder(int parent, const char *name);
 int read_open_flags(const Thread *thread);
 size_t list_names(const Thread *thread, NameArgument names[2]);
 int open_name(const Thread *thread, NameArgument name, int flags);

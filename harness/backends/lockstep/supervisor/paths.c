@@ -24,14 +24,28 @@ int reopen(int fd, int flags) {
   return open(path, flags | O_CLOEXEC);
 }
 
-/* Opens a path as if `root` were the root folder: symbolic links and `..` stay within it. */
-int open_in_root(int root, const char *path, int flags, mode_t mode) {
-  struct open_how how = {flags | O_CLOEXEC, mode, RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
+static int open_with_rules(int root, const char *path, int flags, mode_t mode, int rules) {
+  struct open_how how = {flags | O_CLOEXEC, mode, RESOLVE_IN_ROOT | rules};
   int fd;
   /* A rename anywhere on the host can make the kernel ask for a retry. */
   do fd = syscall(SYS_openat2, root, path, &how, sizeof how);
   while (fd < 0 && errno == EAGAIN);
   return fd;
+}
+
+/* Opens a path as if `root` were the root folder: symbolic links and `..` stay within it. */
+int open_in_root(int root, const char *path, int flags, mode_t mode) {
+  return open_with_rules(root, path, flags, mode, RESOLVE_NO_MAGICLINKS);
+}
+
+/* The same for a path that the kernel has shown. If it has a link now, a program has put it there. */
+int open_without_links(int root, const char *path, int flags, mode_t mode) {
+  return open_with_rules(root, path, flags, mode, RESOLVE_NO_SYMLINKS);
+}
+
+/* Opens a folder by its name, unless that is a link or a mount. */
+int open_subfolder(int parent, const char *name) {
+  return open_with_rules(parent, name, O_DIRECTORY, 0, RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV);
 }
 
 /* Returns the flags of a call that opens a file by name, or 0 for any other call. */

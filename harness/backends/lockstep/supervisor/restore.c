@@ -79,14 +79,16 @@ static bool give_name_back(const Entry *entry, const Repair *repairs, size_t cou
   return create_again(entry->before, entry->folder->fd, entry->name);
 }
 
-void remove_recursively(int parent, const char *name) {
-  if (!unlinkat(parent, name, 0) || errno != EISDIR) return;
-  DIR *folder = fdopendir(openat(parent, name, O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+/* Returns whether it has succeeded. It never enters a mount, which may hold files of the host. */
+bool remove_recursively(int parent, const char *name) {
+  if (!unlinkat(parent, name, 0)) return true;
+  if (errno != EISDIR) return false;
+  DIR *folder = fdopendir(open_subfolder(parent, name));
   for (struct dirent *entry; folder && (entry = readdir(folder));)
     if (strcmp(entry->d_name, ".") && strcmp(entry->d_name, ".."))
       remove_recursively(dirfd(folder), entry->d_name);
   if (folder) closedir(folder);
-  unlinkat(parent, name, AT_REMOVEDIR);
+  return !unlinkat(parent, name, AT_REMOVEDIR);
 }
 
 /* Undoes all changes of names in the log. What is in a folder that loses its name is lost with it.

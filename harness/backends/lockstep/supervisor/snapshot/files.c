@@ -23,7 +23,7 @@ typedef struct {
 int open_place(Place place, int flags) {
   if (place.jail && !place.jail->first) return -1;
   int root = open_proc(place.jail ? place.jail->first->pid : getpid(), "root", O_PATH);
-  int fd = open_in_root(root, place.path, flags, (flags & O_TMPFILE) == O_TMPFILE ? 0600 : 0);
+  int fd = open_without_links(root, place.path, flags, (flags & O_TMPFILE) == O_TMPFILE ? 0600 : 0);
   close(root);
   return fd;
 }
@@ -205,11 +205,16 @@ static bool restore_regular(int folder, const SavedFile *present, const SavedFil
   return true;
 }
 
+/* This fails if a branch has moved a mount here, by renaming a folder above it. */
+static void remove_file(const Folder *folder, const char *name) {
+  if (!remove_recursively(folder->fd, name)) fail("cannot remove %s", name);
+}
+
 static void restore_folder(const Folder *folder, const SavedFile *saved);
 
 static void restore_file(const Folder *folder, const SavedFile *present, const SavedFile *wanted) {
   if (present && !can_reuse(folder->fd, present, wanted)) {
-    remove_recursively(folder->fd, wanted->name);
+    remove_file(folder, wanted->name);
     present = NULL;
   }
   if (!present) create(folder->fd, wanted);
@@ -272,11 +277,12 @@ static void restore_folder(const Folder *folder, const SavedFile *saved) {
   SavedFile listing = {0};
   list_folder(folder, &listing);
   EACH(file, listing.files)
-    if (!find_name(saved, file->name)) remove_recursively(folder->fd, file->name);
+    if (!find_name(saved, file->name)) remove_file(folder, file->name);
   EACH(wanted, saved->files) {
     const SavedFile *present = find_name(&listing, wanted->name);
     if (wanted->is_mount || (present && present->is_mount)) {
-      if (!present || present->is_mount != wanted->is_mount)
+      if (!present || present->is_mount != wanted->is_mount ||
+          !is_same_file(&present->status, &wanted->status))
         fail("cannot mount %s again", wanted->name);
     } else if (!wanted->is_from_image) restore_file(folder, present, wanted);
     else if (!present || !present->is_from_image) restore_from_image(folder, present, wanted->name);

@@ -74,7 +74,9 @@ static int create_removed_file(Place place) {
   char *folder = allot_text(place.path), *slash = strrchr(folder, '/');
   bool is_memory =
       !strncmp(folder, "/memfd:", strlen("/memfd:")) || !strcmp(folder, "/dev/zero" REMOVED);
-  if (is_memory || !slash) return -1;
+  /* The supervisor's copy of a node's file has the node's path, which means another folder here. */
+  bool is_outside = !place.jail && strncmp(folder, SANDBOX "/", strlen(SANDBOX "/"));
+  if (is_memory || is_outside || !slash) return -1;
   slash[1] = 0;
   return open_place((Place){place.jail, folder}, O_RDWR | O_TMPFILE);
 }
