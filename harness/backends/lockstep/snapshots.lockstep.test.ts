@@ -108,11 +108,19 @@ test.each([
   ['unsaved_inotify', 'anon_inode:inotify is open'],
   ['unsaved_waiting_connection', 'a connection waits for its server'],
   ['unsaved_hard_link', 'first has several names'],
+  ['unsaved_filter_of_thread', 'a thread has its own seccomp filter or rights'],
+  ['unsaved_full_pipe', 'a pipe is congested'],
+  ['unsaved_replaced_socket', 'several sockets have the same path'],
 ])('%s is refused, and each run starts from the beginning', async (name, problem) => {
   const counts = await runBranches(solo(name), { hasJail: true })
   expect(counts.restores).toBe(0)
   expect(counts.problems).toContain(problem)
 })
+
+test.each(['leftover_segment', 'leftover_attribute'])(
+  'a run does not see the %s of an earlier branch',
+  async (name) => void (await runBranches(solo(name), {})),
+)
 
 test('a run whose earlier branch has mounted something starts from the beginning', async () => {
   const journal = openJournal()

@@ -293,6 +293,7 @@ long measure_clock_offset(const Node *node);
 /* timers.c */
 Handler handle_alarm, handle_itimer, handle_timer_create, handle_timer_delete, handle_timer_time,
     handle_eventfd, handle_timerfd_create, handle_timerfd_time;
+extern bool has_eventfd_semaphores;
 long fire_timers(void);
 void renew_timers(long (*renew_eventfd)(long id));
 void remove_timers(const Process *process, bool keeps_those_that_survive_exec);

@@ -5,6 +5,7 @@
 #include "jails.h"
 #include <dirent.h>
 #include <limits.h>
+#include <sys/eventfd.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
 
@@ -228,7 +229,13 @@ static long create_eventfd(Thread *thread, Registers registers) {
   return fd;
 }
 
-void handle_eventfd(Thread *thread) { create_eventfd(thread, thread->registers); }
+bool has_eventfd_semaphores;
+
+void handle_eventfd(Thread *thread) {
+  has_eventfd_semaphores |=
+      thread->registers.orig_rax == SYS_eventfd2 && argument(thread, 1) & EFD_SEMAPHORE;
+  create_eventfd(thread, thread->registers);
+}
 
 /*
  * An eventfd reads and polls like a timerfd, and has the same flags. The supervisor adds the

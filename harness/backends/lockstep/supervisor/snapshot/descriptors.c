@@ -24,6 +24,8 @@ static void save_pipe(Object *object) {
     return refuse("a FIFO is open");
   if ((object->flags & O_ACCMODE) == O_WRONLY || ioctl(object->fd, FIONREAD, &size) || !size)
     return;
+  /* The bytes come back without the gaps between them, so a full pipe would have room. */
+  if (size > (long)object->value / 2) return refuse("a pipe is congested");
   object->unread = (Bytes){allot(size), size};
   if (pipe2(ends, O_CLOEXEC)) fail("cannot create a pipe");
   if (fcntl(ends[0], F_SETPIPE_SZ, object->value) < 0 ||
@@ -40,6 +42,8 @@ static void describe_special(Object *object, const char *name, const char *info)
     object->value = find_field(info, "eventfd-count:", 16);
     object->eventfd_id = find_field(info, "eventfd-id:", 10);
     object->is_semaphore = find_field(info, "eventfd-semaphore:", 10);
+    if (has_eventfd_semaphores && !find_line(info, "eventfd-semaphore:"))
+      refuse("only Linux 6.5 tells which eventfd is a semaphore");
   } else if (strstr(name, "[signalfd]")) {
     object->kind = SIGNALFD;
     object->value = find_field(info, "sigmask:", 16);

@@ -34,14 +34,27 @@ static bool is_at_work(const Process *process) {
   return false;
 }
 
-static void check_interest(const Object *epoll, const Interest *interest, const Table *table) {
+/*
+ * The kernel adds EPOLLERR and EPOLLHUP to each new interest, and clears them only when EPOLLONESHOT
+ * fires. So a restore must let it fire again. A listener can do without, because it has neither.
+ */
+static void plan_to_disarm(Interest *interest, int copy) {
+  if (poll_now(&(struct pollfd){copy, POLLIN | POLLOUT}, 1) > 0)
+    interest->events |= EPOLLIN | EPOLLOUT;
+  else if (read_option(copy, SOL_SOCKET, SO_ACCEPTCONN) <= 0)
+    refuse("an epoll has reported its one event, and that is over");
+}
+
+static void check_interest(const Object *epoll, Interest *interest, const Table *table) {
   pid_t pid = epoll->holder ?: getpid();
   struct kcmp_epoll_slot place = {epoll->holder_fd, interest->fd};
   if (syscall(SYS_kcmp, pid, pid, KCMP_EPOLL_TFD, interest->fd, &place))
     refuse("an epoll watches a descriptor that has moved");
-  EACH(slot, *table)
-    if (slot->fd == interest->fd && slot->object->kind == EPOLL)
-      refuse("an epoll watches another one");
+  EACH(slot, *table) {
+    if (slot->fd != interest->fd) continue;
+    if (slot->object->kind == EPOLL) refuse("an epoll watches another one");
+    if (!(interest->events & EPOLLERR)) plan_to_disarm(interest, slot->object->fd);
+  }
   EACH(other, epoll->interests)
     if (other != interest && (other->data == interest->data || other->fd == interest->fd))
       refuse("an epoll reports two descriptors alike");

@@ -126,6 +126,7 @@ static void save_leaf(int folder, SavedFile *file) {
 
 static void save_folder(const Folder *folder, SavedFile *saved) {
   if (folder->depth > MAX_DEPTH) return refuse("folders are nested too deeply");
+  if (has_attributes(folder->fd)) return refuse("%s has extended attributes", saved->name ?: "/");
   list_folder(folder, saved);
   EACH(file, saved->files) {
     if (file->is_mount || file->is_from_image || obstacle) continue;
@@ -275,6 +276,7 @@ static void restore_order(const Folder *folder, const SavedFile *saved) {
 
 static void restore_folder(const Folder *folder, const SavedFile *saved) {
   SavedFile listing = {0};
+  if (has_attributes(folder->fd)) fail("cannot restore %s", saved->name ?: "/");
   list_folder(folder, &listing);
   EACH(file, listing.files)
     if (!find_name(saved, file->name)) remove_file(folder, file->name);

@@ -21,58 +21,80 @@ static bool overlaps(const Bytes *ranges, Range wanted) {
   return false;
 }
 
-/* Lists the mappings of the store outside a range, and returns the parts inside it. */
-static Bytes list_lazy_ranges(Process *process, Range wanted) {
+/*
+ * Lists the mappings of the store outside a range, and returns the parts inside it. If the range
+ * `must_be_whole`, an anonymous mapping that covers only a part of it is in the result, too.
+ */
+static Bytes list_lazy_ranges(Process *process, Range wanted, bool must_be_whole) {
   Bytes inside = {0}, *outside = &process->lazy_ranges;
   /* An empty list is not NULL. */
   *outside = (Bytes){resize(outside->data, 0)};
   char *text = read_proc(process->pid, "maps");
   MapsLine line;
   for (const char *at = text; *at && parse_maps_line(at, &line); at = strchr(at, '\n') + 1) {
-    if (!strstr(line.path, STORE_NAME)) continue;
+    bool is_lazy = strstr(line.path, STORE_NAME);
+    bool is_part = !line.inode && (line.start > wanted.start || line.end < wanted.end);
     Range before = {line.start, earlier(line.end, wanted.start)};
     Range within = {later(line.start, wanted.start), earlier(line.end, wanted.end),
                     line.protection};
     Range after = {later(line.start, wanted.end), line.end};
-    if (before.start < before.end) append(outside, &before, sizeof before);
-    if (within.start < within.end) append(&inside, &within, sizeof within);
-    if (after.start < after.end) append(outside, &after, sizeof after);
+    if (within.start < within.end && (is_lazy || (must_be_whole && is_part)))
+      append(&inside, &within, sizeof within);
+    if (is_lazy && before.start < before.end) append(outside, &before, sizeof before);
+    if (is_lazy && after.start < after.end) append(outside, &after, sizeof after);
   }
   free(text);
   return inside;
 }
 
-static void make_anonymous(pid_t tid, Range range, bool keeps_content) {
-  long size = range.end - range.start;
-  int memory = keeps_content ? open_proc(tid, "mem", O_RDWR) : -1;
-  char *content = keeps_content ? resize(NULL, size) : NULL;
-  if (content && pread(memory, content, size, range.start) != size) fail("cannot read a mapping");
+static void make_anonymous(pid_t tid, Range range) {
   Script script = start_script(tid);
-  CALL(&script, mmap, range.start, size, range.protection, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED,
-       -1);
+  CALL(&script, mmap, range.start, range.end - range.start, range.protection,
+       MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1);
   run_script(&script);
-  if (content && pwrite(memory, content, size, range.start) != size) fail("cannot copy a mapping");
-  free(content);
-  if (keeps_content) close(memory);
+}
+
+/* Pages of zeros are left out, because a large mapping may be almost empty. */
+static void copy_to_anonymous(pid_t tid, Range range) {
+  long size = range.end - range.start;
+  int memory = open_proc(tid, "mem", O_RDWR), flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE;
+  char page[PAGE], *copy = mmap(NULL, size, PROT_READ | PROT_WRITE, flags, -1, 0);
+  for (long at = 0; at < size; at += PAGE) {
+    if (copy == MAP_FAILED || pread(memory, page, PAGE, range.start + at) != PAGE)
+      fail("cannot read a mapping");
+    if (!is_zero(page, PAGE)) memcpy(copy + at, page, PAGE);
+  }
+  make_anonymous(tid, range);
+  for (long at = 0; at < size; at += PAGE)
+    if (!is_zero(copy + at, PAGE) && pwrite(memory, copy + at, PAGE, range.start + at) != PAGE)
+      fail("cannot copy a mapping");
+  munmap(copy, size);
+  close(memory);
+}
+
+static bool fill_exactly(const Bytes *parts, Range whole) {
+  EACH_RANGE(part, *parts)
+    if (part->start == whole.start && part->protection == whole.protection) whole.start = part->end;
+  return whole.start == whole.end;
 }
 
 static void prepare_call(Thread *thread, const Registers *call) {
-  int advice = call->orig_rax == SYS_madvise ? (int)call->rdx : -1;
+  bool remaps = call->orig_rax == SYS_mremap;
+  bool drops = !remaps && ((int)call->rdx == MADV_DONTNEED || (int)call->rdx == MADV_DONTNEED_LOCKED);
   Range wanted = {call->rdi, (call->rdi + call->rsi + PAGE - 1) & -PAGE};
   const Bytes *known = &thread->process->lazy_ranges;
   /* The list may be out of date, but only by having too much. */
-  if (wanted.start % PAGE != 0 || (known->data && !overlaps(known, wanted))) return;
-  Bytes inside = list_lazy_ranges(thread->process, wanted);
+  if (wanted.start % PAGE != 0 || (!remaps && known->data && !overlaps(known, wanted))) return;
+  Bytes inside = list_lazy_ranges(thread->process, wanted, remaps);
   if (inside.size == 0) return;
-  /* `mremap` needs one mapping. */
-  if (call->orig_rax == SYS_mremap) {
-    wanted.protection = ((Range *)inside.data)->protection;
+  /* `mremap` needs one mapping, and the kernel does not always join the parts of a former one. */
+  wanted.protection = ((Range *)inside.data)->protection;
+  if (remaps && fill_exactly(&inside, wanted)) {
     inside.size = 0;
     append(&inside, &wanted, sizeof wanted);
   }
   uint64_t mask = block_signals(thread->tid);
-  EACH_RANGE(range, inside)
-    make_anonymous(thread->tid, *range, advice != MADV_DONTNEED && advice != MADV_DONTNEED_LOCKED);
+  EACH_RANGE(range, inside) (drops ? make_anonymous : copy_to_anonymous)(thread->tid, *range);
   place_thread(thread->tid, call, mask);
   free(inside.data);
 }

@@ -19,7 +19,9 @@ Nameless *save_nameless_file(int fd, const struct stat *status, Place place) {
                    place, .is_complete = true};
   if (S_ISDIR(file.mode)) return add_nameless(file);
   int own = S_ISREG(file.mode) ? reopen(fd, O_RDONLY) : -1;
-  if (own < 0 || fcntl(own, F_GET_SEALS) > F_SEAL_SEAL) refuse("%s is open", place.path);
+  int seals = fcntl(own, F_GET_SEALS);
+  file.may_be_sealed = seals == 0;
+  if (own < 0 || seals > F_SEAL_SEAL) refuse("%s is open", place.path);
   else file.content = save_content(own);
   close(own);
   return add_nameless(file);
@@ -83,7 +85,8 @@ static int create_removed_file(Place place) {
 
 void restore_nameless(Nameless *file) {
   file->fd = S_ISDIR(file->mode) ? create_removed_folder() : create_removed_file(file->place);
-  if (file->fd < 0 && !S_ISDIR(file->mode)) file->fd = memfd_create("restored", MFD_CLOEXEC);
+  if (file->fd < 0 && !S_ISDIR(file->mode))
+    file->fd = memfd_create("restored", MFD_CLOEXEC | (file->may_be_sealed ? MFD_ALLOW_SEALING : 0));
   if (file->fd < 0 || fchmod(file->fd, file->mode & 07777))
     fail("cannot create %s", file->place.path);
   if (S_ISREG(file->mode)) restore_content(file->fd, file->content);
@@ -135,6 +138,12 @@ void save_segments(const Jail *jail) {
     *ADD(snapshot->segments) = segment;
   }
   leave_namespace(own);
+}
+
+/* Call this when all processes have ended. The programs had no such object at the snapshot. */
+void check_leftovers(void) {
+  if (read_rows("sem") || read_rows("msg") || read_rows("shm"))
+    fail("a branch has left an object of System V");
 }
 
 /* Call this when the jail has new namespaces. */

@@ -50,6 +50,10 @@ static void destroy_forgotten(void) {
   }
 }
 
+static int compare_ages(const void *first, const void *second) {
+  return ((const SavedProcess *)first)->id.outer - ((const SavedProcess *)second)->id.outer;
+}
+
 /* The checks that cost little come first, and change nothing. */
 static void describe_run(void) {
   if (!has_own_heap() || trace || !open_store())
@@ -57,13 +61,12 @@ static void describe_run(void) {
   forget_dead_threads();
   FOR_EACH(Thread, thread, threads) check_thread(thread);
   list_descriptors(&snapshot->own_table, getpid());
-  size_t count = 0;
   FOR_EACH(Process, process, processes)
-    count = ADD(snapshot->processes) - snapshot->processes.items + 1;
-  FOR_EACH(Process, process, processes)
-    if (!obstacle) describe_process(&snapshot->processes.items[--count], process);
-  if (obstacle) return;
+    if (!obstacle) describe_process(ADD(snapshot->processes), process);
   describe_zombies();
+  if (obstacle) return;
+  /* Of several ended children, `wait` returns the one that was created first. */
+  qsort(snapshot->processes.items, snapshot->processes.count, sizeof(SavedProcess), compare_ages);
   EACH(saved, snapshot->processes) {
     check_family(saved);
     if (!saved->process) continue;
@@ -170,6 +173,7 @@ static void apply_renewals(void) {
 
 static void restore_run(void) {
   end_all_trees();
+  check_leftovers();
   clear_own_table(&snapshot->own_table);
   restore_own_state(snapshot->own_state);
   restore_files(&snapshot->files);

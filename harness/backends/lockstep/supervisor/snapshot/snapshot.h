@@ -54,6 +54,7 @@ bool open_store(void);
 Region reserve_region(long size);
 void keep_region(Region region);
 void free_region(Region region);
+bool is_zero(const char *data, long size);
 void save_bytes(long offset, const char *data, long size);
 void load_bytes(Region region, char *data);
 Region save_content(int fd);
@@ -134,6 +135,7 @@ typedef struct Nameless {
   Place place; /* with the name that the kernel shows */
   Region content;
   bool is_complete; /* otherwise the content has only the parts that processes have mapped */
+  bool may_be_sealed;
   int fd;           /* during a restore */
 } Nameless;
 
@@ -149,6 +151,7 @@ Nameless *save_nameless_memory(pid_t pid, Nameless wanted, long start, long end,
                                bool is_swapped);
 void restore_nameless(Nameless *file);
 void save_segments(const Jail *jail);
+void check_leftovers(void);
 void restore_segments(const Jail *jail);
 
 /* memory.c */
@@ -354,7 +357,7 @@ typedef struct Snapshot {
   Object *objects;
   Nameless *nameless;
   LIST(Segment) segments;
-  LIST(SavedProcess) processes; /* oldest first, and then the zombies */
+  LIST(SavedProcess) processes; /* oldest first, with the zombies */
 } Snapshot;
 
 /* The one that is being saved or restored. */

@@ -190,7 +190,9 @@ void save_socket(Object *object) {
   int fd = object->fd, type = read_option(fd, SOL_SOCKET, SO_TYPE);
   bool listens = read_option(fd, SOL_SOCKET, SO_ACCEPTCONN);
   /* These belong to a jail's network. */
-  if (!object->holder && (listens || type == SOCK_RAW)) return;
+  bool is_of_jail = listens ? read_own_end(fd).port >= CLOSED_PORT
+                            : type == SOCK_RAW && read_option(fd, SOL_SOCKET, SO_DOMAIN) == AF_INET;
+  if (!object->holder && is_of_jail) return;
   Socket *socket = object->socket = allot(sizeof *socket);
   *socket = (Socket){find_network(fd), read_option(fd, SOL_SOCKET, SO_DOMAIN), type,
                      read_option(fd, SOL_SOCKET, SO_PROTOCOL)};
@@ -234,6 +236,12 @@ static bool shares_port(const Object *first, const Object *second) {
          a->own.internet.sin6_port && is_same_endpoint(&a->own, &b->own);
 }
 
+/* The file of the older socket was removed, and only the newer one gets connections. */
+static bool shares_path(const Object *first, const Object *second) {
+  return first != second && first->place.path && second->place.path &&
+         first->jail == second->jail && !strcmp(first->place.path, second->place.path);
+}
+
 /* Finds the other end of each connection. */
 void check_sockets(void) {
   FOR_EACH(Object, end, snapshot->objects) {
@@ -243,6 +251,7 @@ void check_sockets(void) {
       if (other->kind != SOCKET) continue;
       if (is_other_end(end, other)) socket->other = other;
       if (shares_port(end, other)) refuse("several sockets share a port");
+      if (shares_path(end, other)) refuse("several sockets have the same path");
     }
     bool needs_other = socket->domain == AF_UNIX
                            ? socket->peer_inode != 0

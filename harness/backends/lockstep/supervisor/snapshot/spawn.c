@@ -120,8 +120,9 @@ void check_family(const SavedProcess *saved) {
   }
   bool inherits_group =
       parent && saved->group.outer == (is_orphan(saved) ? saved->session : parent->group).outer;
-  if (!inherits_group && !(leader && leader <= saved && leader->group.outer == leader->id.outer))
-    refuse("a process group has lost its leader");
+  bool has_leader =
+      leader && leader->process && leader <= saved && leader->group.outer == leader->id.outer;
+  if (!inherits_group && !has_leader) refuse("a process group has lost its leader");
 }
 
 static _Noreturn void become_process(const SavedProcess *saved, int channel) {

@@ -84,7 +84,8 @@ void free_region(Region region) {
   punch_hole(store, region.offset, region.offset + round_to_pages(region.size));
 }
 
-static bool is_zero(const char *data, long size) {
+/* Looks at one page at most. */
+bool is_zero(const char *data, long size) {
   static const char zeros[PAGE];
   return !memcmp(data, zeros, earlier(size, PAGE));
 }

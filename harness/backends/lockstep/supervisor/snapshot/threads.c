@@ -31,12 +31,25 @@ static bool stands_plainly(const Thread *thread) {
   return !thread->is_in_call && !was_interrupted;
 }
 
+/* A restored thread inherits these from the main thread. */
+static bool has_own_rights(const Thread *thread) {
+  const char *fields[] = {"Seccomp_filters:", "CapInh:", "CapPrm:", "CapEff:", "CapBnd:", "CapAmb:"};
+  char *own = read_proc(thread->tid, "status"), *main = read_proc(thread->process->pid, "status");
+  bool differs = false;
+  for (size_t i = 0; i < LENGTH(fields); i++)
+    differs |= find_field(own, fields[i], 16) != find_field(main, fields[i], 16);
+  free(own);
+  free(main);
+  return differs;
+}
+
 void check_thread(const Thread *thread) {
   pid_t pid = thread->process->pid;
   if (!stands_plainly(thread)) refuse("a thread is in the middle of a signal, a fork or its end");
   if (syscall(SYS_kcmp, pid, thread->tid, KCMP_FILES, 0, 0) ||
       syscall(SYS_kcmp, pid, thread->tid, KCMP_FS, 0, 0))
     refuse("a thread has its own descriptors or folders");
+  if (has_own_rights(thread)) refuse("a thread has its own seccomp filter or rights");
 }
 
 static long locate_debug_register(int index) {

@@ -4,6 +4,8 @@
  */
 #include "cases.h"
 #include <dirent.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/eventfd.h>
@@ -14,6 +16,7 @@
 #include <sys/shm.h>
 #include <sys/timerfd.h>
 #include <sys/un.h>
+#include <sys/xattr.h>
 
 #define PAGE 4096L
 
@@ -58,8 +61,18 @@ SOLO_CASE(saved_memory) {
   printf("%p %p %p\n", grown, map(1, MAP_PRIVATE, -1), sbrk(PAGE));
 }
 
+SOLO_CASE(saved_sparse_memory) {
+  char *sparse = map(64, MAP_PRIVATE, -1);
+  sparse[32 * PAGE] = 1;
+  checkpoint();
+  sparse[0] = sparse[63 * PAGE] = 2;
+  EQUAL(madvise(sparse + 32 * PAGE, PAGE, MADV_DONTNEED), 0);
+  sparse = mremap(sparse, 64 * PAGE, 128 * PAGE, MREMAP_MAYMOVE);
+  CHECK(sparse != MAP_FAILED && sparse[0] == 2 && sparse[32 * PAGE] == 0 && sparse[63 * PAGE] == 2);
+}
+
 SOLO_CASE(saved_shared_memory) {
-  int nameless = memfd_create("nameless", 0), named = open("mapped", O_RDWR | O_CREAT, 0600);
+  int nameless = memfd_create("nameless", MFD_ALLOW_SEALING), named = open("mapped", O_RDWR | O_CREAT, 0600);
   EQUAL(ftruncate(nameless, PAGE) + ftruncate(named, PAGE), 0);
   char *all[] = {map(1, MAP_SHARED, -1), map(1, MAP_SHARED, nameless), map(1, MAP_SHARED, named)};
   for (int i = 0; i < 3; i++) *all[i] = 'a';
@@ -69,6 +82,7 @@ SOLO_CASE(saved_shared_memory) {
   for (int i = 0; i < 3; i++) EQUAL(*all[i], 'b');
   char byte;
   CHECK(read(nameless, &byte, 1) == 1 && byte == 'b');
+  EQUAL(fcntl(nameless, F_ADD_SEALS, F_SEAL_GROW), 0);
 }
 
 SOLO_CASE(saved_segment) {
@@ -139,6 +153,13 @@ SOLO_CASE(saved_family) {
         !reap(stopped));
   CHECK(!getrlimit(RLIMIT_NOFILE, &files) && files.rlim_cur == 50 && umask(0) == 027);
   printf("%d %s %s\n", CHILD(), getcwd(NULL, 0), read_file("/proc/self/cmdline"));
+}
+
+SOLO_CASE(saved_order_of_children) {
+  pid_t older = CHILD(), younger = CHILD(sleep(1));
+  checkpoint();
+  sleep(2);
+  CHECK(wait(NULL) == older && wait(NULL) == younger);
 }
 
 static void print_status(const char *path) {
@@ -212,6 +233,16 @@ SOLO_CASE(saved_pipes_and_events) {
   CHECK(fcntl(open_pipe[0], F_GETFD) == FD_CLOEXEC && fcntl(closed_pipe[0], F_GETFD) == 0);
   expect_text(closed_pipe[0], "b");
   expect_text(closed_pipe[0], "");
+}
+
+SOLO_CASE(saved_single_event) {
+  int pair[2], epoll = epoll_create1(0);
+  struct epoll_event event = {EPOLLIN | EPOLLONESHOT};
+  EQUAL(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) + write(pair[0], "a", 1), 1);
+  EQUAL(epoll_ctl(epoll, EPOLL_CTL_ADD, pair[1], &event) + epoll_wait(epoll, &event, 1, 0), 1);
+  expect_text(pair[1], "a");
+  checkpoint();
+  EQUAL(close(pair[0]) + epoll_wait(epoll, &event, 1, 0), 0);
 }
 
 static struct sockaddr_in server = {AF_INET, 0x5050, {0x0100007f}};
@@ -292,6 +323,16 @@ SOLO_CASE(saved_unix_sockets) {
   unlink(name.sun_path);
 }
 
+SOLO_CASE(leftover_segment) {
+  checkpoint();
+  CHECK(shmget(1, PAGE, IPC_CREAT | IPC_EXCL | 0600) >= 0);
+}
+
+SOLO_CASE(leftover_attribute) {
+  checkpoint();
+  CHECK(!setxattr(".", "user.mark", "", 0, XATTR_CREATE) || errno == ENOTSUP);
+}
+
 SOLO_CASE(unsaved_inotify) {
   CHECK(inotify_init() > 0);
   checkpoint();
@@ -307,5 +348,36 @@ SOLO_CASE(unsaved_waiting_connection) {
 SOLO_CASE(unsaved_hard_link) {
   write_file("first", "");
   EQUAL(link("first", "second"), 0);
+  checkpoint();
+}
+
+static void *filter_calls(void *unused) {
+  struct sock_filter allow = BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW);
+  EQUAL(prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){1, &allow}), 0);
+  sleep(1);
+  return unused;
+}
+
+SOLO_CASE(unsaved_filter_of_thread) {
+  start_thread(filter_calls);
+  checkpoint();
+}
+
+SOLO_CASE(unsaved_full_pipe) {
+  static char page[PAGE];
+  int ends[2];
+  EQUAL(pipe2(ends, O_NONBLOCK), 0);
+  while (write(ends[1], page, PAGE) > 0) continue;
+  EQUAL(read(ends[0], page, 1), 1);
+  checkpoint();
+  EQUAL(SYS(write, ends[1], page, 1), -EAGAIN);
+}
+
+SOLO_CASE(unsaved_replaced_socket) {
+  struct sockaddr_un name = {AF_UNIX, "/tmp/socket"};
+  for (int i = 0; i < 2; i++) {
+    unlink(name.sun_path);
+    EQUAL(bind(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&name, sizeof name), 0);
+  }
   checkpoint();
 }
