@@ -30,7 +30,7 @@ export const COMMANDS = {
   reseed: { seed: 'integer' },
   avoid_dead_end: DEAD_END,
 
-  snapshot: { id: 'integer' },
+  snapshot: { id: 'integer', limit: 'integer' },
   restore: { id: 'integer' },
   forget: { id: 'integer' },
   bind: { source: 'text', target: 'text' },

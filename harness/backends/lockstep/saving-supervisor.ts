@@ -5,10 +5,11 @@ import type { Step } from './steps.ts'
 import { SupervisorProcess } from './supervisor-process.ts'
 
 const MAX_SNAPSHOTS = 12
+const MAX_BYTES = 2 ** 31
 
 /** The memory that the snapshots of one journal may take. Each processor may have a journal. */
 export const findSnapshotBudget = (): number =>
-  Math.min(2 ** 31, totalmem() / availableParallelism() / 4)
+  Math.min(MAX_BYTES, totalmem() / availableParallelism() / 4)
 
 export class SavingSupervisor extends SupervisorProcess {
   /** The memory that its snapshots take. */
@@ -45,9 +46,15 @@ export class SavingSupervisor extends SupervisorProcess {
     return this.ids.has(step)
   }
 
-  /** Saves the present state, which is that of `step`. Returns why it cannot be saved, or undefined. */
-  async save(step: Step): Promise<string | undefined> {
-    const problem = await this.command('snapshot', ++this.lastId)
+  /**
+   * Saves the present state, which is that of `step`. Returns why it cannot be saved, or undefined.
+   * @param limit the most bytes that the state may take. It may exceed the budget, which applies only to further snapshots.
+   */
+  async save(
+    step: Step,
+    limit = Math.min(MAX_BYTES, Math.floor(totalmem() / 8)),
+  ): Promise<string | undefined> {
+    const problem = await this.command(encodeMessage('snapshot', { id: ++this.lastId, limit }))
     if (problem !== undefined) return problem
     this.ids.set(step, this.lastId)
     // The oldest one serves every run.
@@ -56,7 +63,7 @@ export class SavingSupervisor extends SupervisorProcess {
       if (this.ids.size <= MAX_SNAPSHOTS && this.bytes <= findSnapshotBudget()) break
       if (id === oldest || unused === step) continue
       this.ids.delete(unused)
-      await this.command('forget', id)
+      await this.command(encodeMessage('forget', { id }))
     }
     return undefined
   }
@@ -66,11 +73,11 @@ export class SavingSupervisor extends SupervisorProcess {
     const id = this.ids.get(step)!
     this.ids.delete(step)
     this.ids.set(step, id)
-    return this.command('restore', id)
+    return this.command(encodeMessage('restore', { id }))
   }
 
-  private async command(name: 'snapshot' | 'restore' | 'forget', id: number) {
-    const [reply] = await this.exchange(encodeMessage(name, { id }))
+  private async command(message: readonly Buffer[]) {
+    const [reply] = await this.exchange(message)
     const { problem, bytes } = reply![0]!.values as EventFields<'snapshots'>
     this.bytes = bytes
     return problem || undefined

@@ -12,6 +12,8 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { milliseconds } from '../../base/clock.ts'
 import { ensureSupervisor } from './build.ts'
 import { Journal } from './journal.ts'
+import { SavingSupervisor } from './saving-supervisor.ts'
+import { Step } from './steps.ts'
 import type { Supervisor } from './supervisor.ts'
 import { caseSources, ensureCases } from './testing/cases.ts'
 import { runSupervised, type SupervisedOptions } from './testing/supervised.ts'
@@ -121,6 +123,21 @@ test.each(['leftover_segment', 'leftover_attribute'])(
   'a run does not see the %s of an earlier branch',
   async (name) => void (await runBranches(solo(name), {})),
 )
+
+test('a run goes on if a snapshot that it has asked for ends the supervisor', async () => {
+  const journal = openJournal()
+  const onCheckpoint = (supervisor: Supervisor) => supervisor.save()
+  const result = await runBranch(solo('unsaved_scratch_page'), 'a', { journal, onCheckpoint })
+  expect(result).toMatchObject({ errors: '', exit: 0 })
+  expect(journal.counts.problems).toEqual([expect.stringContaining('the supervisor failed')])
+})
+
+test('a state that takes too much memory is refused', async () => {
+  const supervisor = new SavingSupervisor(await ensureSupervisor(), ['1', '1000'], '')
+  onTestFinished(() => supervisor.close())
+  expect(await supervisor.save(new Step(), 0)).toBe('the run takes more than 0 MB')
+  expect(await supervisor.save(new Step())).toBeUndefined()
+})
 
 test('a run whose earlier branch has mounted something starts from the beginning', async () => {
   const journal = openJournal()

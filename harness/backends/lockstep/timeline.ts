@@ -122,7 +122,10 @@ export class Timeline {
   /** Saves the present state, so that a later run can start here. Returns why it cannot, or undefined. */
   async save(): Promise<string | undefined> {
     await this.goLive()
-    return this.takeSnapshot(this.last)
+    return this.takeSnapshot(this.last).catch(async (error: unknown) => {
+      await this.recover(error)
+      return messageOf(error)
+    })
   }
 
   /** Sends commands that are no part of the run. A later batch finds the state from before them. */
@@ -185,9 +188,11 @@ export class Timeline {
   }
 
   private async dropSupervisor(): Promise<void> {
+    const { supervisor } = this
     this.isLive = false
-    await this.supervisor?.close()
+    // If the run ends meanwhile, the journal must not keep this one.
     this.supervisor = undefined
+    await supervisor?.close()
   }
 
   /** Returns if a snapshot may be to blame for the error. The run then goes on from a replay of its beginning. */

@@ -1,6 +1,7 @@
 /* The commands `snapshot`, `restore` and `forget`. snapshot.h has the idea. */
 #include "snapshot.h"
 #include <stdarg.h>
+#include <sys/statvfs.h>
 
 LASTING Snapshot *snapshot;
 LASTING const char *obstacle;
@@ -78,7 +79,21 @@ static void describe_run(void) {
   check_sockets();
 }
 
-static void save_run(void) {
+/* The estimate leaves out shared memory, because the kernel counts it in each process. */
+static void check_size(long limit) {
+  struct statvfs files = {0};
+  statvfs(SANDBOX, &files);
+  long size = (files.f_blocks - files.f_bfree) * files.f_frsize;
+  FOR_EACH(Process, process, processes) {
+    char *status = read_proc(process->pid, "status");
+    size += find_field(status, "RssAnon:", 10) << 10;
+    free(status);
+  }
+  if (size > limit) refuse("the run takes more than %ld MB", limit >> 20);
+}
+
+static void save_run(long limit) {
+  check_size(limit);
   describe_run();
   if (!obstacle) save_segments(NULL);
   for (const Node *node = nodes; node < nodes + MAX_NODES && !obstacle; node++)
@@ -110,7 +125,7 @@ SERVE(snapshot) {
   obstacle = NULL;
   snapshot = allot(sizeof *snapshot);
   *snapshot = (Snapshot){snapshots, in.id, .mount_count = mount_count, .channel = 3};
-  save_run();
+  save_run(in.limit);
   snapshot->pool = pool;
   snapshot->is_complete = true;
   if (obstacle) destroy(snapshot);

@@ -8,6 +8,7 @@
 #include <linux/seccomp.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/auxv.h>
 #include <sys/eventfd.h>
 #include <sys/file.h>
 #include <sys/inotify.h>
@@ -379,5 +380,11 @@ SOLO_CASE(unsaved_replaced_socket) {
     unlink(name.sun_path);
     EQUAL(bind(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&name, sizeof name), 0);
   }
+  checkpoint();
+}
+
+/* The supervisor needs the page behind its clock's code to save a process. */
+SOLO_CASE(unsaved_scratch_page) {
+  EQUAL(munmap((char *)getauxval(AT_SYSINFO_EHDR) + 2 * PAGE, PAGE), 0);
   checkpoint();
 }
