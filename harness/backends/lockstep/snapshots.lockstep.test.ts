@@ -59,7 +59,7 @@ const runBranches = async (argv: readonly string[], options: BranchOptions) => {
 
 const SHARED = { snapshots: 1, restores: 2, problems: [] }
 const solo = (name: string) => ['/cases', 'solo', name]
-const saved = caseSources.get('snapshots.c')!.match(/(?<=^SOLO_CASE\()saved_\w+/gm)!
+const saved = [...caseSources.values()].join('').match(/(?<=^SOLO_CASE\()saved_\w+/gm)!
 
 describe.each([
   ['a program', false],

@@ -114,6 +114,7 @@ typedef struct {
 } Patience;
 Patience read_patience(Side side);
 void time_out(Side side);
+void renew_timeouts(ino_t (*renew_socket)(ino_t inode));
 bool report_timeout(Thread *thread, const Target *target);
 
 /* datagrams.c */

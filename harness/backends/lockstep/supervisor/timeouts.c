@@ -40,6 +40,12 @@ void time_out(Side side) {
     fail("cannot reset a connection");
 }
 
+/* Call this after a restore, which has created new sockets. */
+void renew_timeouts(ino_t (*renew_socket)(ino_t inode)) {
+  for (size_t i = 0; i < timeout_count && i < LENGTH(timed_out); i++)
+    timed_out[i] = renew_socket(timed_out[i]);
+}
+
 /* Lets a read or write fail if its connection has timed out. Returns whether it has done so. */
 bool report_timeout(Thread *thread, const Target *target) {
   for (size_t i = 0; i < timeout_count && i < LENGTH(timed_out); i++) {

@@ -4,8 +4,6 @@
  */
 #include "sockets.h"
 
-static int port_of(const Address *address) { return ntohs(address->internet.sin6_port); }
-
 static void set_flag(int fd, int level, int name, int value) {
   setsockopt(fd, level, name, &value, sizeof value);
 }
@@ -33,13 +31,20 @@ static void send_unread(int fd, const Object *receiver) {
     fail("cannot put the unread bytes of a socket back");
 }
 
+/* Closes a socket so that its other end gets this error. A reset after a close gives EPIPE. */
+static void close_with_error(int fd, int error) {
+  if (error == EPIPE) shutdown(fd, SHUT_WR);
+  if (error) setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){1, 0}, sizeof(struct linger));
+  close(fd);
+}
+
 /* `closed` stands in for an end that no process has any more. */
 static void finish_connection(Object *end, Object *closed) {
   Object *other = end->socket->other ?: closed;
   send_unread(end->fd, other);
   send_unread(other->fd, end);
   if (end->socket->has_stopped_sending) shutdown(end->fd, SHUT_WR);
-  if (other == closed) close(closed->fd);
+  if (other == closed) close_with_error(closed->fd, end->socket->error);
   else if (other->socket->has_stopped_sending) shutdown(other->fd, SHUT_WR);
 }
 
@@ -125,28 +130,54 @@ static void restore_single(Object *object) {
     fail("cannot give a socket its name again");
   if (socket->state == TCP_LISTEN && listen(object->fd, socket->backlog))
     fail("cannot listen again");
-  bool has_peer =
-      socket->state == TCP_SYN_SENT || (socket->protocol == IPPROTO_UDP && socket->peer.size);
+  bool has_peer = socket->state == TCP_SYN_SENT || socket->error == ECONNREFUSED ||
+                  (socket->protocol == IPPROTO_UDP && socket->peer.size);
   if (has_peer) start_connection(object->fd, &socket->peer);
 }
 
+/* Puts a connection into the queue of its listener. */
+static void restore_waiting(const Object *end) {
+  const Socket *socket = end->socket;
+  Object *client = socket->other;
+  int fd = client ? open_bound(client->socket, &client->socket->own)
+                  : open_bound(socket, &socket->peer);
+  start_connection(fd, client ? &client->socket->peer : &socket->own);
+  if (!read_other_end(fd).port) fail("cannot wait at port %d again", port_of(&socket->own));
+  send_unread(fd, end);
+  if (!client) return close_with_error(fd, socket->error);
+  client->fd = fd;
+  if (client->socket->has_stopped_sending) shutdown(fd, SHUT_WR);
+}
+
+/* Whether a socket is still missing, and does not have to wait for its listener. */
+static bool is_due(const Object *object) {
+  if (object->kind != SOCKET || object->fd >= 0) return false;
+  return !object->socket->other || !object->socket->other->socket->is_waiting;
+}
+
 static bool is_connection(const Socket *socket) {
-  if (socket->has_ended) return true;
+  if (socket->has_ended) return socket->error != ECONNREFUSED;
   return socket->state != TCP_LISTEN && socket->state != TCP_CLOSE && socket->state != TCP_SYN_SENT;
 }
 
-/* Listeners come last, because each connection needs its server's port for a moment. */
+/* Listeners come late, because each accepted connection needs its server's port for a moment. */
 void restore_sockets(void) {
   FOR_EACH(Object, object, snapshot->objects) {
-    if (object->kind != SOCKET || object->fd >= 0 || !is_connection(object->socket)) continue;
+    if (!is_due(object) || !is_connection(object->socket)) continue;
     if (object->socket->domain == AF_UNIX) restore_pair(object);
     else restore_tcp_connection(object);
   }
   FOR_EACH(Object, object, snapshot->objects)
-    if (object->kind == SOCKET && object->fd < 0 && object->socket->state != TCP_LISTEN)
+    if (is_due(object) && object->socket->state != TCP_LISTEN)
       restore_single(object);
   FOR_EACH(Object, object, snapshot->objects)
-    if (object->kind == SOCKET && object->fd < 0) restore_single(object);
+    if (is_due(object)) restore_single(object);
+  FOR_EACH(Object, object, snapshot->objects) {
+    if (object->kind != SOCKET || !object->socket->clients) continue;
+    /* A connection inherits them when it arrives. */
+    restore_options(object);
+    FOR_EACH(Object, end, object->socket->clients) restore_waiting(end);
+  }
   FOR_EACH(Object, object, snapshot->objects)
     if (object->kind == SOCKET) restore_options(object);
 }

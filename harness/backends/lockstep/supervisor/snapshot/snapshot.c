@@ -92,7 +92,8 @@ static void check_size(long limit) {
   if (size > limit) refuse("the run takes more than %ld MB", limit >> 20);
 }
 
-static void save_run(long limit) {
+/* Returns whether saving has damaged the run. */
+static bool save_run(long limit) {
   check_size(limit);
   describe_run();
   if (!obstacle) save_segments(NULL);
@@ -103,14 +104,15 @@ static void save_run(long limit) {
     last_passed = snapshot;
   }
   save_places();
-  close_copies();
   if (!obstacle) save_last_ids();
   EACH(saved, snapshot->processes)
     if (saved->process && !obstacle) save_process(saved);
-  if (obstacle) return;
-  save_ready_events(0);
-  snapshot->own_state = save_own_state();
+  if (!obstacle) save_ready_events(0);
+  bool is_damaged = !obstacle && take_from_sockets();
+  close_copies();
+  if (!obstacle) snapshot->own_state = save_own_state();
   await_later_times();
+  return is_damaged;
 }
 
 static void report(const char *problem) {
@@ -118,22 +120,6 @@ static void report(const char *problem) {
   fstat(store, &status);
   SEND(snapshots, .problem = problem ?: "", .bytes = status.st_blocks * 512);
   flush_events();
-}
-
-SERVE(snapshot) {
-  pool = NULL;
-  obstacle = NULL;
-  snapshot = allot(sizeof *snapshot);
-  *snapshot = (Snapshot){snapshots, in.id, .mount_count = mount_count, .channel = 3};
-  save_run(in.limit);
-  snapshot->pool = pool;
-  snapshot->is_complete = true;
-  if (obstacle) destroy(snapshot);
-  else {
-    qsort(snapshot->regions.items, snapshot->regions.count, sizeof(Region), compare_regions);
-    snapshots = snapshot;
-  }
-  report(obstacle);
 }
 
 /* Notes that a file, a pipe or a socket has another inode than at the time of the snapshot. */
@@ -171,6 +157,7 @@ static void renew_numbers(void) {
     for (int i = 0; i < 2; i++)
       tree->output_inodes[i] = renew_inode(tree->pipe_device, tree->output_inodes[i]);
   renew_handshakes(renew_socket);
+  renew_timeouts(renew_socket);
   renew_timers(renew_eventfd);
   for (const Node *node = nodes; node < nodes + MAX_NODES; node++)
     FOR_EACH(DataFile, file, find_disk(node)->log.files) {
@@ -187,6 +174,7 @@ static void apply_renewals(void) {
 }
 
 static void restore_run(void) {
+  pool = NULL;
   end_all_trees();
   check_leftovers();
   clear_own_table(&snapshot->own_table);
@@ -206,6 +194,27 @@ static void restore_run(void) {
   close_copies();
   FOR_EACH(Nameless, file, snapshot->nameless) close(file->fd);
   await_later_times();
+  free_pool(pool);
+  origin = last_passed = snapshot;
+  destroy_forgotten();
+}
+
+SERVE(snapshot) {
+  pool = NULL;
+  obstacle = NULL;
+  snapshot = allot(sizeof *snapshot);
+  *snapshot = (Snapshot){snapshots, in.id, .mount_count = mount_count, .channel = 3};
+  bool is_damaged = save_run(in.limit);
+  snapshot->pool = pool;
+  snapshot->is_complete = true;
+  if (obstacle) {
+    destroy(snapshot);
+    return report(obstacle);
+  }
+  qsort(snapshot->regions.items, snapshot->regions.count, sizeof(Region), compare_regions);
+  snapshots = snapshot;
+  if (is_damaged) restore_run();
+  report(NULL);
 }
 
 static Snapshot *find_snapshot(long id) {
@@ -218,11 +227,7 @@ SERVE(restore) {
   snapshot = find_snapshot(in.id);
   /* This includes every new jail. */
   if (snapshot->mount_count != mount_count) return report("the mounts have changed");
-  pool = NULL;
   restore_run();
-  free_pool(pool);
-  origin = last_passed = snapshot;
-  destroy_forgotten();
   report(NULL);
 }
 

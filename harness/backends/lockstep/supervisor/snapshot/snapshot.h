@@ -265,6 +265,7 @@ void restore_interests(pid_t pid);
 /* sockets.c */
 void save_socket(Object *object);
 void check_sockets(void);
+bool take_from_sockets(void);
 void restore_sockets(void);
 void claim_listener(Script *script, const Slot *slot);
 

@@ -85,15 +85,20 @@ static void save_tcp(Object *object, short events) {
   socket->state = info.tcpi_state;
   socket->backlog = info.tcpi_sacked;
   socket->has_stopped_sending = socket->state == TCP_FIN_WAIT2;
+  if (socket->has_error && (socket->state != TCP_CLOSE || !socket->peer.size))
+    return refuse("a socket has an error");
   switch (socket->state) {
-  case TCP_LISTEN:
-  case TCP_SYN_SENT: return;
+  case TCP_LISTEN: return;
+  case TCP_SYN_SENT:
+    if (port_of(&socket->peer) != SILENT_PORT) refuse("the queue of a listener is full");
+    return;
   case TCP_CLOSE:
     if (!(events & POLLRDHUP)) return;
     /* Once the program has seen its error, a connection that was reset is like one that has ended.
      */
     if (!socket->peer.size) return refuse("a socket is open after a failed attempt to connect");
-    socket->has_ended = socket->has_stopped_sending = true;
+    socket->has_ended = true;
+    socket->has_stopped_sending = !socket->has_error;
     return save_unread(object);
   case TCP_ESTABLISHED:
   case TCP_CLOSE_WAIT:
@@ -202,14 +207,16 @@ void save_socket(Object *object) {
     Option option = {options[i][0], options[i][1]};
     if (read_any_option(fd, &option)) *ADD(socket->options) = option;
   }
-  /* The kernel shows a waiting connection or an error only to a call that takes it away. */
   struct pollfd state = {fd, POLLIN | POLLPRI | POLLRDHUP};
   poll_now(&state, 1);
-  if (state.revents & (POLLERR | POLLPRI)) return refuse("a socket has an error");
-  if (listens && state.revents & POLLIN) return refuse("a connection waits for its server");
+  socket->has_error = state.revents & POLLERR;
+  socket->has_clients = listens && state.revents & POLLIN;
   bool is_internet = socket->domain == AF_INET || socket->domain == AF_INET6;
-  if (socket->domain == AF_UNIX) save_unix(object, state.revents);
+  if (state.revents & POLLPRI) refuse("a socket has urgent data");
   else if (is_internet && socket->protocol == IPPROTO_TCP) save_tcp(object, state.revents);
+  else if (socket->has_error) refuse("a socket has an error");
+  else if (socket->has_clients) refuse("a connection waits for its server");
+  else if (socket->domain == AF_UNIX) save_unix(object, state.revents);
   else if (is_internet && is_udp(fd)) save_udp(object, state.revents);
   else refuse("a socket of the family %d is open", socket->domain);
 }
@@ -242,20 +249,75 @@ static bool shares_path(const Object *first, const Object *second) {
          first->jail == second->jail && !strcmp(first->place.path, second->place.path);
 }
 
+static bool lacks_other_end(const Socket *socket) {
+  if (socket->other) return false;
+  if (socket->domain == AF_UNIX) return socket->peer_inode != 0;
+  return socket->state == TCP_ESTABLISHED || socket->state == TCP_FIN_WAIT2;
+}
+
+static bool may_wait_at(const Socket *client, const Socket *listener) {
+  return listener->has_clients && client->domain != AF_UNIX && client->node == listener->node &&
+         port_of(&client->peer) == port_of(&listener->own);
+}
+
 /* Finds the other end of each connection. */
 void check_sockets(void) {
   FOR_EACH(Object, end, snapshot->objects) {
     if (end->kind != SOCKET || obstacle) continue;
     Socket *socket = end->socket;
+    bool may_wait = false;
     FOR_EACH(Object, other, snapshot->objects) {
       if (other->kind != SOCKET) continue;
+      may_wait |= may_wait_at(socket, other->socket);
       if (is_other_end(end, other)) socket->other = other;
       if (shares_port(end, other)) refuse("several sockets share a port");
       if (shares_path(end, other)) refuse("several sockets have the same path");
     }
-    bool needs_other = socket->domain == AF_UNIX
-                           ? socket->peer_inode != 0
-                           : socket->state == TCP_ESTABLISHED || socket->state == TCP_FIN_WAIT2;
-    if (needs_other && !socket->other) refuse("the other end of a connection is missing");
+    if (lacks_other_end(socket) && !may_wait) refuse("the other end of a connection is missing");
   }
+}
+
+static void take_error(const Object *object) {
+  int error = object->socket->error = read_option(object->fd, SOL_SOCKET, SO_ERROR);
+  if (error != ECONNRESET && error != EPIPE && error != ECONNREFUSED)
+    refuse("a socket has the error %d", error);
+}
+
+static void take_clients(const Object *listener) {
+  Object **last = &listener->socket->clients;
+  while (poll_now(&(struct pollfd){listener->fd, POLLIN}, 1) > 0) {
+    Object *end = *last = allot(sizeof *end);
+    last = &end->next;
+    end->fd = TEMP_FAILURE_RETRY(accept4(listener->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK));
+    if (end->fd < 0) fail("cannot accept a waiting connection");
+    save_socket(end);
+    end->socket->is_waiting = true;
+    if (end->socket->has_error) take_error(end);
+    FOR_EACH(Object, client, snapshot->objects) {
+      if (client->kind != SOCKET || !is_other_end(end, client)) continue;
+      end->socket->other = client;
+      client->socket->other = end;
+    }
+    if (lacks_other_end(end->socket)) refuse("a waiting connection has no client");
+    close(end->fd);
+  }
+}
+
+/*
+ * The kernel shows a waiting connection or an error only to a call that takes it away. So this comes
+ * last, when nothing else can refuse. If it returns true, the run must go on from a restore.
+ */
+bool take_from_sockets(void) {
+  bool has_taken = false;
+  FOR_EACH(Object, object, snapshot->objects) {
+    if (object->kind != SOCKET) continue;
+    if (object->socket->has_error) take_error(object);
+    if (object->socket->has_clients) take_clients(object);
+    has_taken |= object->socket->has_error || object->socket->has_clients;
+  }
+  FOR_EACH(Object, object, snapshot->objects)
+    if (object->kind == SOCKET && lacks_other_end(object->socket))
+      refuse("the other end of a connection is missing");
+  if (obstacle) fail("cannot finish a snapshot, because %s", obstacle);
+  return has_taken;
 }

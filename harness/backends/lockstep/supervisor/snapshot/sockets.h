@@ -13,6 +13,8 @@ typedef struct {
   socklen_t size;
 } Address;
 
+static inline int port_of(const Address *address) { return ntohs(address->internet.sin6_port); }
+
 typedef struct {
   int level, name;
   socklen_t size;
@@ -25,6 +27,10 @@ struct Socket {
   int state; /* as for TCP */
   int backlog;
   bool has_stopped_sending, has_ended;
+  bool has_error, has_clients; /* `take_from_sockets` learns the details */
+  bool is_waiting;             /* for `accept`, so no descriptor refers to it */
+  int error;
+  Object *clients; /* of a listener: its waiting ends, oldest first */
   Address own, peer;
   ino_t peer_inode; /* of a Unix socket */
   Object *other;    /* the other end, unless that is closed */

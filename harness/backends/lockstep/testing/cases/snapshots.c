@@ -1,13 +1,8 @@
-/*
- * Each case builds some state, waits at `checkpoint`, checks the state, and then damages it. A run
- * that starts from a snapshot of the checkpoint must find the state undamaged.
- */
-#include "cases.h"
+/* Snapshots of memory, processes, files and events. */
+#include "snapshots.h"
 #include <dirent.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/auxv.h>
 #include <sys/eventfd.h>
 #include <sys/file.h>
@@ -16,13 +11,9 @@
 #include <sys/resource.h>
 #include <sys/shm.h>
 #include <sys/timerfd.h>
-#include <sys/un.h>
 #include <sys/xattr.h>
 
 #define PAGE 4096L
-
-/* Each run gets another byte here, so that it cannot follow an earlier one any further. */
-static void checkpoint(void) { EQUAL(read(0, &(char){0}, 1), 1); }
 
 static char *map(long pages, int flags, int fd) {
   return mmap(NULL, pages * PAGE, PROT_READ | PROT_WRITE, flags | (fd < 0 ? MAP_ANONYMOUS : 0), fd,
@@ -33,12 +24,6 @@ static void write_file(const char *path, const char *text) {
   int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0640);
   EQUAL(write(fd, text, strlen(text)), strlen(text));
   close(fd);
-}
-
-static void expect_text(int fd, const char *text) {
-  char found[64] = "";
-  EQUAL(read(fd, found, sizeof found), strlen(text));
-  CHECK(!strcmp(found, text));
 }
 
 SOLO_CASE(saved_memory) {
@@ -163,13 +148,6 @@ SOLO_CASE(saved_order_of_children) {
   CHECK(wait(NULL) == older && wait(NULL) == younger);
 }
 
-static void print_status(const char *path) {
-  struct stat file;
-  EQUAL(lstat(path, &file), 0);
-  printf("%s %lu %o %ld %ld\n", path, file.st_ino, file.st_mode, file.st_size,
-         file.st_mtim.tv_nsec);
-}
-
 SOLO_CASE(saved_files) {
   const char *names[] = {"changed", "removed", "renamed", "link", "folder", "folder/inner", "gone"};
   mkdir("folder", 0750);
@@ -246,84 +224,6 @@ SOLO_CASE(saved_single_event) {
   EQUAL(close(pair[0]) + epoll_wait(epoll, &event, 1, 0), 0);
 }
 
-static struct sockaddr_in server = {AF_INET, 0x5050, {0x0100007f}};
-
-static int bind_server(int type) {
-  int fd = socket(AF_INET, type, 0);
-  EQUAL(bind(fd, (void *)&server, sizeof server), 0);
-  listen(fd, 5);
-  return fd;
-}
-
-static int connect_client(int type) {
-  int fd = socket(AF_INET, type, 0);
-  EQUAL(connect(fd, (void *)&server, sizeof server), 0);
-  return fd;
-}
-
-SOLO_CASE(saved_internet_sockets) {
-  int listener = bind_server(SOCK_STREAM), clients[3], served[3], value = 1;
-  int receiver = bind_server(SOCK_DGRAM), sender = connect_client(SOCK_DGRAM);
-  for (int i = 0; i < 3; i++) {
-    clients[i] = connect_client(SOCK_STREAM);
-    served[i] = accept(listener, NULL, NULL);
-    EQUAL(write(clients[i], "ask", 3), 3);
-  }
-  EQUAL(setsockopt(served[0], IPPROTO_TCP, TCP_NODELAY, &value, sizeof value), 0);
-  EQUAL(shutdown(clients[1], SHUT_WR) + close(clients[2]), 0);
-  checkpoint();
-  for (int i = 0; i < 3; i++) expect_text(served[i], "ask");
-  for (int i = 1; i < 3; i++) expect_text(served[i], "");
-  for (int i = 0; i < 2; i++) EQUAL(write(served[i], "tell", 4), 4);
-  for (int i = 0; i < 2; i++) expect_text(clients[i], "tell");
-  CHECK(!getsockopt(served[0], IPPROTO_TCP, TCP_NODELAY, &value, &(socklen_t){sizeof value}) &&
-        value);
-  EQUAL(write(sender, "datagram", 8), 8);
-  expect_text(receiver, "datagram");
-  struct sockaddr_in peer;
-  connect_client(SOCK_STREAM);
-  CHECK(accept(listener, (void *)&peer, &(socklen_t){sizeof peer}) > 0);
-  printf("%d\n", peer.sin_port);
-}
-
-SOLO_CASE(saved_ended_connections) {
-  int listener = bind_server(SOCK_STREAM), clients[2];
-  for (int i = 0; i < 2; i++) {
-    clients[i] = connect_client(SOCK_STREAM);
-    int served = accept(listener, NULL, NULL);
-    EQUAL(write(served, "last", 4), 4);
-    if (i == 0) shutdown(clients[i], SHUT_WR);
-    else setsockopt(served, SOL_SOCKET, SO_LINGER, &(struct linger){1, 0}, sizeof(struct linger));
-    close(served);
-  }
-  EQUAL(SYS(sendto, clients[1], "", 1, MSG_NOSIGNAL, NULL, 0), -ECONNRESET);
-  checkpoint();
-  for (int i = 0; i < 2; i++) {
-    expect_text(clients[i], "last");
-    expect_text(clients[i], "");
-    EQUAL(SYS(sendto, clients[i], "", 1, MSG_NOSIGNAL, NULL, 0), -EPIPE);
-  }
-}
-
-SOLO_CASE(saved_unix_sockets) {
-  int pair[2], listener = socket(AF_UNIX, SOCK_STREAM, 0), client = socket(AF_UNIX, SOCK_STREAM, 0);
-  struct sockaddr_un name = {AF_UNIX, "/tmp/socket"};
-  EQUAL(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) + write(pair[0], "a", 1) +
-            shutdown(pair[0], SHUT_WR),
-        1);
-  EQUAL(bind(listener, (void *)&name, sizeof name) + listen(listener, 1), 0);
-  checkpoint();
-  expect_text(pair[1], "a");
-  expect_text(pair[1], "");
-  EQUAL(write(pair[1], "b", 1) + connect(client, (void *)&name, sizeof name), 1);
-  expect_text(pair[0], "b");
-  struct ucred peer;
-  CHECK(!getsockopt(client, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof peer}) &&
-        peer.pid == getpid());
-  print_status(name.sun_path);
-  unlink(name.sun_path);
-}
-
 SOLO_CASE(leftover_segment) {
   checkpoint();
   CHECK(shmget(1, PAGE, IPC_CREAT | IPC_EXCL | 0600) >= 0);
@@ -337,13 +237,6 @@ SOLO_CASE(leftover_attribute) {
 SOLO_CASE(unsaved_inotify) {
   CHECK(inotify_init() > 0);
   checkpoint();
-}
-
-SOLO_CASE(unsaved_waiting_connection) {
-  int listener = bind_server(SOCK_STREAM);
-  connect_client(SOCK_STREAM);
-  checkpoint();
-  CHECK(accept(listener, NULL, NULL) > 0);
 }
 
 SOLO_CASE(unsaved_hard_link) {
@@ -372,15 +265,6 @@ SOLO_CASE(unsaved_full_pipe) {
   EQUAL(read(ends[0], page, 1), 1);
   checkpoint();
   EQUAL(SYS(write, ends[1], page, 1), -EAGAIN);
-}
-
-SOLO_CASE(unsaved_replaced_socket) {
-  struct sockaddr_un name = {AF_UNIX, "/tmp/socket"};
-  for (int i = 0; i < 2; i++) {
-    unlink(name.sun_path);
-    EQUAL(bind(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&name, sizeof name), 0);
-  }
-  checkpoint();
 }
 
 /* The supervisor needs the page behind its clock's code to save a process. */
