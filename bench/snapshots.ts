@@ -1,11 +1,11 @@
 /**
  * Benchmarks snapshots. It compares the processor time of a branch of DBOS with that of a run from the start. Then it saves and
  * restores ten systems at ten random instants each, in the middle of faults, and compares their histories with those of plain
- * runs. Arguments choose parts: `branch`, or names of systems. Needs Docker.
+ * runs. Another instant replaces each one that is refused. Arguments choose parts: `branch`, or names of systems. Needs Docker.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Journal } from '../harness/backends/lockstep/journal.ts'
+import { Journal, type SharingCounts } from '../harness/backends/lockstep/journal.ts'
 import { random } from '../harness/base/random.ts'
 import { withTempFolder } from '../harness/base/temp-folder.ts'
 import { describeResult, type Job } from '../harness/executor/executor.ts'
@@ -17,7 +17,8 @@ import { formatTable } from './measure.ts'
 const TICKS_PER_SECOND = 100
 const BRANCHES = 20
 const PLAIN_RUNS = 2
-const INSTANTS = 10
+const SNAPSHOTS = 10
+const MAX_INSTANTS = 20
 
 const SYSTEMS: Readonly<Record<string, Partial<RunSpec> & { runtime: string }>> = {
   etcd: { runtime: 'Go', nodes: 3 },
@@ -113,37 +114,50 @@ const measureBranches = () =>
     console.log(formatTable(['DBOS', 'processor seconds'], rows))
   })
 
+/** Draws sorted instants between two times, and one more later instant for each that gave no snapshot. */
+const drawStops = (system: string, [firstNs, lastNs]: number[], counts: SharingCounts) => {
+  const chance = random(1).fork(system)
+  const drawAfter = (ns: number) => ns + 1000 * chance.int(0, Math.floor((lastNs! - ns) / 1000))
+  const instants = Array.from({ length: SNAPSHOTS }, () => drawAfter(firstNs!))
+  const visited: number[] = []
+  let atNs = 0
+  const takeNext = () => {
+    atNs = instants.sort((a, b) => a - b).shift()!
+    return atNs
+  }
+  const visit = async () => {
+    visited.push(atNs)
+    if (counts.requested + instants.length < SNAPSHOTS) instants.push(drawAfter(atNs))
+    return instants.length > 0 && visited.length < MAX_INSTANTS ? takeNext() : undefined
+  }
+  return { stop: { atNs: takeNext(), visit }, visited }
+}
+
 const compareHistories = (system: string) =>
   withRunner(async (run, { counts }) => {
     const { runtime, ...fields } = SYSTEMS[system]!
     const spec = toSpec({ system, timeLimitS: 4, schedule: { episodes: EPISODES }, ...fields })
     const plain = await run({ spec, keep: 'always' })
-    const [firstNs, lastNs] = [plain[0]!, plain.at(-1)!].map((line) => JSON.parse(line).time)
-    const chance = random(1).fork(system)
-    const drawInstant = () => firstNs + 1000 * chance.int(0, Math.floor((lastNs - firstNs) / 1000))
-    const instants = Array.from({ length: INSTANTS }, drawInstant).sort((a, b) => a - b)
+    const times = [plain[0]!, plain.at(-1)!].map((line) => JSON.parse(line).time)
+    const { stop, visited } = drawStops(system, times, counts)
     // At each stop the run is saved, its processes are given up, and it goes on from the snapshot.
-    const stop = { atNs: instants.shift()!, visit: async () => instants.shift() }
     const restored = await run({ spec, keep: 'always' }, { stop })
     const isSame = restored.join() === plain.join()
-    if (!isSame) process.exitCode = 1
+    // After a failure the run goes on from a replay, so the same history would prove nothing.
+    const { requested, failures } = counts
+    if (!isSame || failures > 0 || requested < SNAPSHOTS) process.exitCode = 1
     for (const problem of counts.problems) console.error(`${system}: ${problem}`)
-    return [
-      system,
-      runtime,
-      counts.snapshots,
-      counts.restores,
-      counts.problems.length,
-      isSame ? 'same' : 'DIFFERS',
-    ]
+    const refused = visited.length - requested
+    return [system, runtime, requested, refused, failures, isSame ? 'same' : 'DIFFERS']
   })
 
 const asked = process.argv.slice(3)
 const isAsked = (part: string): boolean => asked.length === 0 || asked.includes(part)
 if (isAsked('branch')) await measureBranches()
 const rows = []
-for (const system of Object.keys(SYSTEMS).filter(isAsked)) rows.push(await compareHistories(system))
-if (rows.length > 0)
-  console.log(
-    formatTable(['system', 'runtime', 'snapshots', 'restores', 'problems', 'history'], rows),
-  )
+for (const system of Object.keys(SYSTEMS).filter(isAsked)) {
+  rows.push(await compareHistories(system))
+  console.error(rows.at(-1)!.join(' '))
+}
+const TITLES = ['system', 'runtime', 'snapshots', 'refused instants', 'failures', 'history']
+if (rows.length > 0) console.log(formatTable(TITLES, rows))

@@ -15,7 +15,11 @@ import { Start, Step } from './steps.ts'
 /** How much the runs of a journal have shared. */
 export interface SharingCounts {
   snapshots: number
+  /** The snapshots among them that a run has asked for. */
+  requested: number
   restores: number
+  /** How often a run has had to start again, because a snapshot or a restore had gone wrong. */
+  failures: number
   /** The memory of the snapshots in the supervisor that has saved last. */
   bytes: number
   /** Why states could not be saved, and why restored ones were dropped. */
@@ -28,7 +32,7 @@ const MAX_REMEMBERED_BYTES = 2 ** 26
 const MAX_SUPERVISORS = 4
 
 export class Journal implements Kept {
-  readonly counts: SharingCounts = { snapshots: 0, restores: 0, bytes: 0, problems: [] }
+  readonly counts: SharingCounts = { snapshots: 0, requested: 0, restores: 0, failures: 0, bytes: 0, problems: [] }
   hasMisled = false
   private readonly starts = new Step()
   /** Those that no run uses, the most recent last. */

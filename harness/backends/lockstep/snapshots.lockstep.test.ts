@@ -53,8 +53,8 @@ const runBranches = async (argv: readonly string[], options: BranchOptions) => {
   for (const line of 'abcd') results.push(await runBranch(argv, line, { ...options, journal }))
   expect(results[0]).toMatchObject({ errors: '', stuck: undefined, exit: 0 })
   for (const result of results) expect(result).toEqual(results[0])
-  const { bytes: _, ...counts } = journal.counts
-  return counts
+  const { snapshots, restores, problems } = journal.counts
+  return { snapshots, restores, problems }
 }
 
 const SHARED = { snapshots: 1, restores: 2, problems: [] }
@@ -129,7 +129,7 @@ test('a run goes on if a snapshot that it has asked for ends the supervisor', as
   const onCheckpoint = (supervisor: Supervisor) => supervisor.save()
   const result = await runBranch(solo('unsaved_scratch_page'), 'a', { journal, onCheckpoint })
   expect(result).toMatchObject({ errors: '', exit: 0 })
-  expect(journal.counts.problems).toEqual([expect.stringContaining('the supervisor failed')])
+  expect(journal.counts).toMatchObject({ requested: 0, failures: 1 })
 })
 
 test('a state that takes too much memory is refused', async () => {
@@ -222,7 +222,7 @@ test('a supervisor keeps a bounded number of snapshots, and frees the others', a
         clock.after(milliseconds(1000 * second + 900), () => void clock.standStill(save()))
     },
   })
-  expect(journal.counts).toMatchObject({ snapshots: 30, problems: [] })
+  expect(journal.counts).toMatchObject({ snapshots: 30, requested: 30, problems: [] })
   expect(sizes[11]! / sizes[0]!).toBeGreaterThan(6)
   expect(sizes[29]! / sizes[11]!).toBeLessThan(1.2)
 })

@@ -122,10 +122,16 @@ export class Timeline {
   /** Saves the present state, so that a later run can start here. Returns why it cannot, or undefined. */
   async save(): Promise<string | undefined> {
     await this.goLive()
-    return this.takeSnapshot(this.last).catch(async (error: unknown) => {
+    const { counts } = this.journal
+    const before = counts.snapshots
+    try {
+      return await this.takeSnapshot(this.last)
+    } catch (error) {
       await this.recover(error)
       return messageOf(error)
-    })
+    } finally {
+      counts.requested += counts.snapshots - before
+    }
   }
 
   /** Sends commands that are no part of the run. A later batch finds the state from before them. */
@@ -200,6 +206,7 @@ export class Timeline {
     if (this.closing !== undefined) throw error
     if (this.supervisor?.hasTriedSnapshots) {
       this.journal.noteProblem(messageOf(error))
+      this.journal.counts.failures++
       this.start.failures++
       this.avoidsSnapshots = true
       return this.dropSupervisor()
