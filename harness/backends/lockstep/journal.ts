@@ -32,7 +32,14 @@ const MAX_REMEMBERED_BYTES = 2 ** 26
 const MAX_SUPERVISORS = 4
 
 export class Journal implements Kept {
-  readonly counts: SharingCounts = { snapshots: 0, requested: 0, restores: 0, failures: 0, bytes: 0, problems: [] }
+  readonly counts: SharingCounts = {
+    snapshots: 0,
+    requested: 0,
+    restores: 0,
+    failures: 0,
+    bytes: 0,
+    problems: [],
+  }
   hasMisled = false
   private readonly starts = new Step()
   /** Those that no run uses, the most recent last. */

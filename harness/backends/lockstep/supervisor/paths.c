@@ -38,7 +38,8 @@ int open_in_root(int root, const char *path, int flags, mode_t mode) {
   return open_with_rules(root, path, flags, mode, RESOLVE_NO_MAGICLINKS);
 }
 
-/* The same for a path that the kernel has shown. If it has a link now, a program has put it there. */
+/* The same for a path that the kernel has shown. If it has a link now, a program has put it there.
+ */
 int open_without_links(int root, const char *path, int flags, mode_t mode) {
   return open_with_rules(root, path, flags, mode, RESOLVE_NO_SYMLINKS);
 }

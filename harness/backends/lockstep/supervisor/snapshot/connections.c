@@ -139,8 +139,8 @@ static void restore_single(Object *object) {
 static void restore_waiting(const Object *end) {
   const Socket *socket = end->socket;
   Object *client = socket->other;
-  int fd = client ? open_bound(client->socket, &client->socket->own)
-                  : open_bound(socket, &socket->peer);
+  int fd =
+      client ? open_bound(client->socket, &client->socket->own) : open_bound(socket, &socket->peer);
   start_connection(fd, client ? &client->socket->peer : &socket->own);
   if (!read_other_end(fd).port) fail("cannot wait at port %d again", port_of(&socket->own));
   send_unread(fd, end);
@@ -168,8 +168,7 @@ void restore_sockets(void) {
     else restore_tcp_connection(object);
   }
   FOR_EACH(Object, object, snapshot->objects)
-    if (is_due(object) && object->socket->state != TCP_LISTEN)
-      restore_single(object);
+    if (is_due(object) && object->socket->state != TCP_LISTEN) restore_single(object);
   FOR_EACH(Object, object, snapshot->objects)
     if (is_due(object)) restore_single(object);
   FOR_EACH(Object, object, snapshot->objects) {

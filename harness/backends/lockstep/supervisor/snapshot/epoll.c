@@ -35,8 +35,9 @@ static bool is_at_work(const Process *process) {
 }
 
 /*
- * The kernel adds EPOLLERR and EPOLLHUP to each new interest, and clears them only when EPOLLONESHOT
- * fires. So a restore must let it fire again. A listener can do without, because it has neither.
+ * The kernel adds EPOLLERR and EPOLLHUP to each new interest, and clears them only when
+ * EPOLLONESHOT fires. So a restore must let it fire again. A listener can do without, because it
+ * has neither.
  */
 static void plan_to_disarm(Interest *interest, int copy) {
   if (poll_now(&(struct pollfd){copy, POLLIN | POLLOUT}, 1) > 0)

@@ -80,7 +80,8 @@ static bool fill_exactly(const Bytes *parts, Range whole) {
 
 static void prepare_call(Thread *thread, const Registers *call) {
   bool remaps = call->orig_rax == SYS_mremap;
-  bool drops = !remaps && ((int)call->rdx == MADV_DONTNEED || (int)call->rdx == MADV_DONTNEED_LOCKED);
+  bool drops =
+      !remaps && ((int)call->rdx == MADV_DONTNEED || (int)call->rdx == MADV_DONTNEED_LOCKED);
   Range wanted = {call->rdi, (call->rdi + call->rsi + PAGE - 1) & -PAGE};
   const Bytes *known = &thread->process->lazy_ranges;
   /* The list may be out of date, but only by having too much. */

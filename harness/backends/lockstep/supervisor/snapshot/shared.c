@@ -86,7 +86,8 @@ static int create_removed_file(Place place) {
 void restore_nameless(Nameless *file) {
   file->fd = S_ISDIR(file->mode) ? create_removed_folder() : create_removed_file(file->place);
   if (file->fd < 0 && !S_ISDIR(file->mode))
-    file->fd = memfd_create("restored", MFD_CLOEXEC | (file->may_be_sealed ? MFD_ALLOW_SEALING : 0));
+    file->fd =
+        memfd_create("restored", MFD_CLOEXEC | (file->may_be_sealed ? MFD_ALLOW_SEALING : 0));
   if (file->fd < 0 || fchmod(file->fd, file->mode & 07777))
     fail("cannot create %s", file->place.path);
   if (S_ISREG(file->mode)) restore_content(file->fd, file->content);

@@ -136,7 +136,7 @@ typedef struct Nameless {
   Region content;
   bool is_complete; /* otherwise the content has only the parts that processes have mapped */
   bool may_be_sealed;
-  int fd;           /* during a restore */
+  int fd; /* during a restore */
 } Nameless;
 
 /* A segment of System V shared memory. */

@@ -304,8 +304,8 @@ static void take_clients(const Object *listener) {
 }
 
 /*
- * The kernel shows a waiting connection or an error only to a call that takes it away. So this comes
- * last, when nothing else can refuse. If it returns true, the run must go on from a restore.
+ * The kernel shows a waiting connection or an error only to a call that takes it away. So this
+ * comes last, when nothing else can refuse. If it returns true, the run must go on from a restore.
  */
 bool take_from_sockets(void) {
   bool has_taken = false;

@@ -33,7 +33,8 @@ static bool stands_plainly(const Thread *thread) {
 
 /* A restored thread inherits these from the main thread. */
 static bool has_own_rights(const Thread *thread) {
-  const char *fields[] = {"Seccomp_filters:", "CapInh:", "CapPrm:", "CapEff:", "CapBnd:", "CapAmb:"};
+  const char *fields[] = {
+      "Seccomp_filters:", "CapInh:", "CapPrm:", "CapEff:", "CapBnd:", "CapAmb:"};
   char *own = read_proc(thread->tid, "status"), *main = read_proc(thread->process->pid, "status");
   bool differs = false;
   for (size_t i = 0; i < LENGTH(fields); i++)

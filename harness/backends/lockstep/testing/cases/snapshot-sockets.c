@@ -59,7 +59,8 @@ SOLO_CASE(saved_waiting_connections) {
   const char *texts[] = {"open", "half closed", "closed", "reset", "closed and reset"};
   const int errors[] = {0, 0, 0, ECONNRESET, EPIPE};
   int listener = bind_server(SOCK_STREAM), clients[5], epoll = create_epoll(listener);
-  for (int i = 0; i < 5; i++) write(clients[i] = connect_client(SOCK_STREAM), texts[i], strlen(texts[i]));
+  for (int i = 0; i < 5; i++)
+    write(clients[i] = connect_client(SOCK_STREAM), texts[i], strlen(texts[i]));
   EQUAL(shutdown(clients[1], SHUT_WR) + close(clients[2]) + shutdown(clients[4], SHUT_WR), 0);
   for (int i = 3; i < 5; i++) reset(clients[i]);
   checkpoint();

@@ -58,7 +58,8 @@ SOLO_CASE(saved_sparse_memory) {
 }
 
 SOLO_CASE(saved_shared_memory) {
-  int nameless = memfd_create("nameless", MFD_ALLOW_SEALING), named = open("mapped", O_RDWR | O_CREAT, 0600);
+  int nameless = memfd_create("nameless", MFD_ALLOW_SEALING),
+      named = open("mapped", O_RDWR | O_CREAT, 0600);
   EQUAL(ftruncate(nameless, PAGE) + ftruncate(named, PAGE), 0);
   char *all[] = {map(1, MAP_SHARED, -1), map(1, MAP_SHARED, nameless), map(1, MAP_SHARED, named)};
   for (int i = 0; i < 3; i++) *all[i] = 'a';
