@@ -36,13 +36,16 @@ static bool is_at_work(const Process *process) {
 
 /*
  * The kernel adds EPOLLERR and EPOLLHUP to each new interest, and clears them only when
- * EPOLLONESHOT fires. So a restore must let it fire again. A listener can do without, because it
- * has neither.
+ * EPOLLONESHOT fires. So a restore must let it fire again, and puts a byte into an empty pipe for
+ * that. A listener can do without, because it has neither event.
  */
-static void plan_to_disarm(Interest *interest, int copy) {
-  if (poll_now(&(struct pollfd){copy, POLLIN | POLLOUT}, 1) > 0)
-    interest->events |= EPOLLIN | EPOLLOUT;
-  else if (read_option(copy, SOL_SOCKET, SO_ACCEPTCONN) <= 0)
+static void plan_to_disarm(Interest *interest, const Object *object) {
+  bool is_ready = poll_now(&(struct pollfd){object->fd, POLLIN | POLLOUT}, 1) > 0;
+  if (!is_ready && object->kind == PIPE && (object->flags & O_ACCMODE) == O_RDONLY)
+    interest->empty_pipe = object;
+  interest->has_fired = is_ready || interest->empty_pipe;
+  if (interest->has_fired) interest->events |= EPOLLIN | EPOLLOUT;
+  else if (read_option(object->fd, SOL_SOCKET, SO_ACCEPTCONN) <= 0)
     refuse("an epoll has reported its one event, and that is over");
 }
 
@@ -54,7 +57,7 @@ static void check_interest(const Object *epoll, Interest *interest, const Table 
   EACH(slot, *table) {
     if (slot->fd != interest->fd) continue;
     if (slot->object->kind == EPOLL) refuse("an epoll watches another one");
-    if (!(interest->events & EPOLLERR)) plan_to_disarm(interest, slot->object->fd);
+    if (!(interest->events & EPOLLERR)) plan_to_disarm(interest, slot->object);
   }
   EACH(other, epoll->interests)
     if (other != interest && (other->data == interest->data || other->fd == interest->fd))
@@ -117,13 +120,29 @@ void save_ready_events(pid_t pid) {
   }
 }
 
+static void disarm(pid_t pid, const Object *epoll, const Interest *interest) {
+  const Object *pipe = interest->empty_pipe;
+  int writer = pipe ? reopen(pipe->fd, O_WRONLY | O_NONBLOCK) : -1;
+  if (pipe && write(writer, "", 1) != 1) fail("cannot write to a pipe");
+  Script script = start_script(pid);
+  add_control(&script, epoll, EPOLL_CTL_ADD, interest);
+  if (take_events(&script, epoll, (struct epoll_event[MAX_READY]){0}) != 1)
+    fail("cannot let an event fire again");
+  if (pipe && (read(pipe->fd, &(char){0}, 1) != 1 || close(writer))) fail("cannot empty a pipe");
+}
+
 /* Call this when all objects are in their final state, and the process has its pending signals. */
 void restore_interests(pid_t pid) {
+  /* These come first, because another epoll of the process may watch the same pipe. */
+  FOR_EACH(Object, epoll, snapshot->objects)
+    EACH(interest, epoll->interests)
+      if (is_held_by(epoll, pid) && interest->has_fired) disarm(pid, epoll, interest);
   FOR_EACH(Object, epoll, snapshot->objects) {
     if (!is_held_by(epoll, pid)) continue;
     Script script = start_script(pid);
     EACH(interest, epoll->interests)
-      if (!interest->rank) add_control(&script, epoll, EPOLL_CTL_ADD, interest);
+      if (!interest->rank && !interest->has_fired)
+        add_control(&script, epoll, EPOLL_CTL_ADD, interest);
     /* The program has seen these edges. */
     take_events(&script, epoll, (struct epoll_event[MAX_READY]){0});
     queue_ready(&script, epoll);

@@ -209,7 +209,9 @@ typedef struct {
   int fd;
   uint32_t events;
   uint64_t data;
-  int rank; /* among the ready events, from 1; or 0 */
+  int rank;       /* among the ready events, from 1; or 0 */
+  bool has_fired; /* with EPOLLONESHOT */
+  const struct Object *empty_pipe;
 } Interest;
 
 /* An open file description. Several descriptors may refer to one. */

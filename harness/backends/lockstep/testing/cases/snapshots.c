@@ -215,14 +215,19 @@ SOLO_CASE(saved_pipes_and_events) {
   expect_text(closed_pipe[0], "");
 }
 
-SOLO_CASE(saved_single_event) {
-  int pair[2], epoll = epoll_create1(0);
-  struct epoll_event event = {EPOLLIN | EPOLLONESHOT};
-  EQUAL(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) + write(pair[0], "a", 1), 1);
-  EQUAL(epoll_ctl(epoll, EPOLL_CTL_ADD, pair[1], &event) + epoll_wait(epoll, &event, 1, 0), 1);
-  expect_text(pair[1], "a");
+SOLO_CASE(saved_single_events) {
+  int pairs[2][2], epoll = epoll_create1(0);
+  EQUAL(socketpair(AF_UNIX, SOCK_STREAM, 0, pairs[0]) + pipe(pairs[1]), 0);
+  for (int i = 0; i < 2; i++) {
+    struct epoll_event event = {EPOLLIN | EPOLLONESHOT, {.u32 = i}};
+    EQUAL(write(pairs[i][1], "a", 1) + epoll_ctl(epoll, EPOLL_CTL_ADD, pairs[i][0], &event), 1);
+    EQUAL(epoll_wait(epoll, &event, 1, 0), 1);
+    expect_text(pairs[i][0], "a");
+  }
   checkpoint();
-  EQUAL(close(pair[0]) + epoll_wait(epoll, &event, 1, 0), 0);
+  EQUAL(close(pairs[0][1]) + close(pairs[1][1]), 0);
+  EQUAL(epoll_wait(epoll, &(struct epoll_event){0}, 1, 0), 0);
+  expect_text(pairs[1][0], "");
 }
 
 SOLO_CASE(leftover_segment) {
