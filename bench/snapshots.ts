@@ -1,7 +1,8 @@
 /**
  * Benchmarks snapshots. It compares the processor time of a branch of DBOS with that of a run from the start. Then it saves and
  * restores ten systems at ten random instants each, in the middle of faults, and compares their histories with those of plain
- * runs. Another instant replaces each one that is refused. Arguments choose parts: `branch`, or names of systems. Needs Docker.
+ * runs. Another instant replaces each one that is refused, or at which nothing has happened since the last snapshot.
+ * Arguments choose parts: `branch`, or names of systems. Needs Docker.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -147,8 +148,8 @@ const compareHistories = (system: string) =>
     const { requested, failures } = counts
     if (!isSame || failures > 0 || requested < SNAPSHOTS) process.exitCode = 1
     for (const problem of counts.problems) console.error(`${system}: ${problem}`)
-    const refused = visited.length - requested
-    return [system, runtime, requested, refused, failures, isSame ? 'same' : 'DIFFERS']
+    const numbers = [visited.length, requested, counts.problems.length - failures, failures]
+    return [system, runtime, ...numbers, isSame ? 'same' : 'DIFFERS']
   })
 
 const asked = process.argv.slice(3)
@@ -159,5 +160,5 @@ for (const system of Object.keys(SYSTEMS).filter(isAsked)) {
   rows.push(await compareHistories(system))
   console.error(rows.at(-1)!.join(' '))
 }
-const TITLES = ['system', 'runtime', 'snapshots', 'refused instants', 'failures', 'history']
+const TITLES = ['system', 'runtime', 'instants', 'snapshots', 'refused', 'failures', 'history']
 if (rows.length > 0) console.log(formatTable(TITLES, rows))
