@@ -74,11 +74,13 @@ export const openCampaignRecord = (
       `campaign ${name} was running within the last ${SILENCE_MS / 1000} s: wait, or ${advice}`,
     )
   // Refuse a different system or backend: a reproduction rate measured in the simulation does not apply to containers.
-  for (const key of ['system', 'backend'])
-    if (before[key] !== configuration[key])
-      throw new UsageError(
-        `campaign ${name} has the ${key} ${before[key]}, not ${configuration[key]}: ${advice}`,
-      )
+  for (const key of ['system', 'backend']) {
+    if (before[key] === configuration[key]) continue
+    const or = key === 'backend' ? `, or continue it with --backend ${before[key]}` : ''
+    throw new UsageError(
+      `campaign ${name} has the ${key} ${before[key]}, not ${configuration[key]}: ${advice}${or}`,
+    )
+  }
   const changes = Object.keys({ ...before, ...configuration })
     .filter((key) => before[key] !== configuration[key])
     .map((key) => `${key} ${before[key] ?? 'not set'} -> ${configuration[key] ?? 'not set'}`)
