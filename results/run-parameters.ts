@@ -72,7 +72,7 @@ export const runParameters = {
     summary:
       'faults to inject, separated by commas: names, short forms such as slow:api-db:100ms, or your files; none for a quiet run',
     alias: 'f',
-    usually: 'none',
+    usually: 'none; partition, slow, pause and kill for a test file',
   },
   faultIntervalS: {
     type: 'duration',
