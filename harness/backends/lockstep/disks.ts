@@ -121,12 +121,16 @@ export class LockstepDisks implements Disks {
   }
 
   async throttle(names: readonly string[], bytesPerSecond: number): Promise<void> {
+    this.requireDisks(names)
     for (const name of names)
       this.nodes.supervisor.send('throttle_disk', { node: this.find(name), bytesPerSecond })
   }
 
   unthrottle(): Promise<void> {
-    return this.throttle(this.nodes.names, 0)
+    return this.throttle(
+      this.nodes.names.filter((name) => !this.refusals.has(name)),
+      0,
+    )
   }
 
   async writeRate(name: string, bytes: number): Promise<number> {

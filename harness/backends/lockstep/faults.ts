@@ -44,8 +44,8 @@ export const createSupervisedFaults = (
   if (onDisks.length === 0 && nodes.record === undefined) return { clocks, preemption }
   const chance = random(seed).fork('power')
   const disks = new LockstepDisks(nodes, locateData, chance)
-  // Faults at a breakpoint check only their own targets, so that they can hit the one service of an application that has a volume.
-  if (onDisks.some((abilities) => !abilities.includes('breakpoint')))
+  // Some faults check only their own targets, so that they can hit the one service of an application that has a volume.
+  if (onDisks.some((needed) => !needed.includes('breakpoint') && !needed.includes('disk-rate')))
     disks.requireDisks(nodes.names)
   return { clocks, preemption, disks, breakpoints: createLockstepBreakpoints(nodes, disks, chance) }
 }
