@@ -64,6 +64,20 @@ describe('exactlyOnce', () => {
     )
   })
 
+  test('asks less often while the answer stays the same, and still asks at the end of the settling time', async () => {
+    const askedAtMs: number[] = []
+    await run(once, (world) => {
+      const { act, query } = createQueue(undefined, 0)(world)
+      const noteQuery = () => {
+        askedAtMs.push(world.now())
+        return query!()
+      }
+      return { act, query: noteQuery }
+    })
+    expect(askedAtMs.length).toBeLessThan(7)
+    expect(askedAtMs.at(-1)! - askedAtMs[0]!).toBeCloseTo(5000, -3)
+  })
+
   const createBacklog =
     (gapMs: number) =>
     ({ sleep }: World): Application => {
