@@ -4,7 +4,7 @@ import { loadCatalog } from '../../base/catalog.ts'
 import { planRun } from '../../run/plan.ts'
 import { minimizeWith } from '../../testing/minimizer.ts'
 import { exactStrategy } from './exact-passes.ts'
-import { withCalls } from './reductions.ts'
+import { withCalls, withEpisodes } from './reductions.ts'
 import type { Violation } from './violation.ts'
 
 const catalog = await loadCatalog()
@@ -59,4 +59,47 @@ test('drops the calls after the proof within a few runs', async () => {
 test('tries other seeds for a race before it spends its runs on large candidates', async () => {
   const shows = (values: readonly unknown[], seed: number) => values.length === 200 || seed !== 1
   expect((await minimize(0.005, 10, shows)).length).toBeLessThanOrEqual(10)
+})
+
+test('finds the one fault of a series that the proof needs, without running the series again', async () => {
+  const calls = Array.from({ length: 100 }, (_, value) => ({
+    at: value / 20,
+    thread: 0,
+    f: 'write',
+    key: 0,
+    value,
+  }))
+  const series = Array.from({ length: 40 }, (_, nth) => ({
+    at: nth / 10,
+    for: 0.001,
+    fault: 'lose-answer',
+    plan: { request: `request ${nth}` },
+  }))
+  const toViolation = (run: RunRecord) => {
+    const executed = run.schedule.episodes.map((planned) => ({
+      at: planned.at,
+      installMs: 10,
+      planned,
+      evidence: { held: true },
+    }))
+    const numbered = run.schedule.calls!.map((call) => ({ ...call, index: call.value }))
+    return {
+      run,
+      calls: numbered,
+      executed: { executed },
+      anomaly: { ops: [40] },
+    } as unknown as Violation
+  }
+  const shows = ({ schedule: { episodes } }: RunRecord) =>
+    episodes.length === 1 && Object(episodes[0]!.plan).request === 'request 23'
+  const found = toViolation(withEpisodes(withCalls(planned, calls), series))
+  const { smallest } = await minimizeWith(exactStrategy, found, {
+    catalog,
+    maxRuns: 5,
+    show: (one) => (shows(one) ? toViolation(one) : undefined),
+  })
+  expect(smallest.run.schedule).toMatchObject({
+    calls: [{ value: 40 }],
+    episodes: [{ plan: { request: 'request 23' } }],
+  })
 })

@@ -10,6 +10,7 @@ import {
   findProofCalls,
   findSetupCalls,
   replaceTriggers,
+  roundToTenthMs,
   shorterFaults,
   shorterGaps,
   withCalls,
@@ -48,6 +49,7 @@ const keepFirstOf = (
 
 const removeCallsAndFaults: MinimizerPass = async (minimizer) => {
   const steps = [
+    keepOneBriefFault,
     keepProof(0),
     isolateRace,
     keepProof(TARGET_SIZE.operations),
@@ -164,6 +166,30 @@ const keepProof =
       .map((candidate) => withSetupCall(candidate, findSetupCalls(calls)))
   }
 
+/** An episode of at most this length acts at one instant, s. */
+const BRIEF_S = 0.01
+const MAX_SUSPECTS = 12
+
+/**
+ * Tries the calls of the proof with each brief fault that has acted after the first of them. Such a fault waits for its request, and
+ * the later ones wait for it. So a whole series of them does not work with fewer calls.
+ */
+const keepOneBriefFault: CandidateGenerator = (found) => {
+  const { run, calls, executed } = found
+  const proving = findProofCalls(found)
+  const brief = run.schedule.episodes.filter(({ for: length }) => length <= BRIEF_S)
+  if (brief.length <= MOST_EPISODES || proving.length === 0) return []
+  const beginS = proving[0]!.at
+  return executed.executed
+    .flatMap((one) => ('skipped' in one || one.planned.for > BRIEF_S ? [] : one))
+    .filter(({ at, installMs, evidence }) => evidence.held && at + installMs / 1000 >= beginS)
+    .slice(0, MAX_SUSPECTS)
+    .map(({ at, planned }) =>
+      withEpisodes(withCalls(run, proving), [{ ...planned, at: roundToTenthMs(at) }]),
+    )
+    .map((candidate) => withSetupCall(withoutInitialDelay(candidate), findSetupCalls(calls)))
+}
+
 /** Calls that begin within this many seconds of each other may race. Calls that are `APART_S` seconds apart do not. */
 const RACE_S = 0.02
 const APART_S = 0.1
@@ -240,7 +266,7 @@ const removeCalls: CandidateGenerator = (found) => {
   const proving = findProofCalls(found)
   const needed = proving.length <= 3 ? proving : []
   const others = calls.filter((call) => !needed.includes(call))
-  return withoutParts(others, calls.length > TARGET_SIZE.operations ? 8 : 4)
+  return withoutParts(others, 8)
     .map((kept) => calls.filter((call) => kept.includes(call) || needed.includes(call)))
     .map((kept) => withCalls(run, kept))
 }
