@@ -33,13 +33,13 @@ export default defineFault<z.infer<typeof schema>, Hit, 'requests' | 'processes'
     const isNode = (name: string) => run.topology.members.some((member) => member.name === name)
     const senders = listDistinctRequests(run, 'request')
       .filter(({ from }) => isNode(from))
-      .map(({ toPoint }) => ['sender', toPoint('with a kill of the sender', 0.7, DOWN_S)] as const)
+      .map(({ toPoint }) => ['sender', toPoint('with a kill of the sender', 0.3, DOWN_S)] as const)
     const receivers = listDistinctRequests(run, 'answer')
       .filter(({ to }) => isNode(to))
       .map(
         ({ toPoint }) => ['receiver', toPoint('with a kill of the receiver', 2, DOWN_S)] as const,
       )
-    return [...senders, ...receivers].map(([victim, point]) => ({
+    return [...senders, ...receivers].map(([victim, { next: _, ...point }]) => ({
       ...point,
       plan: { ...point.plan, victim },
     }))

@@ -26,6 +26,8 @@ const WAIT_S = 5
 const LEAD_S = 2
 /** A poll is another request when it finds work. But answers also vary for no reason, so only a few of them count. */
 const MAX_ANSWERS = 3
+/** A request that has come this often will probably come in another run too. */
+const MIN_REPEATS = 3
 
 /**
  * The last requests on a link come first, because a call has done little before its first ones. So the links also take turns, and
@@ -101,6 +103,11 @@ export interface DistinctRequest extends SentRequest {
   toPoint(way: string, rank: number, lengthS: number, pairRank?: number): FaultPoint<RequestPlan>
 }
 
+/** The mean time from a random moment to the next of these times. */
+const findMeanWaitS = (times: readonly number[]): number =>
+  times.slice(1).reduce((sum, time, nth) => sum + (time - times[nth]!) ** 2, 0) /
+  (2 * (times.at(-1)! - times[0]!))
+
 /** Lists the first request of each kind. Nodes of one service or role count as one. */
 export const listDistinctRequests = (
   { events, topology, fromS, untilS }: RecordedRun,
@@ -135,25 +142,29 @@ export const listDistinctRequests = (
     const number = (totals.get(link) ?? 0) + 1
     totals.set(link, number)
     const [senders, receivers] = [listEnds(from, members), listEnds(to, members)]
-    const counts = (other: typeof request): boolean =>
-      other.at > at &&
+    const isAlike = (other: typeof request): boolean =>
       senders.includes(other.from) &&
       receivers.includes(other.to) &&
       other.words.startsWith(request.words)
-    const nth = 1 + requests.slice(0, index).filter(counts).length
+    const nth =
+      1 + requests.slice(0, index).filter((other) => other.at > at && isAlike(other)).length
     const plan = { from, to, request: request.words, nth }
+    const times = requests.filter(isAlike).map((one) => one.at)
+    const next = { plan: { ...plan, nth: 1 }, waitS: findMeanWaitS([fromS, ...times, untilS]) }
     const findRank = (): number =>
       Math.min(MAX_RANK_OF_ORDER, RANK_PER_REQUEST * (totals.get(link)! - number))
     const toPoint: DistinctRequest['toPoint'] = (way, rank, lengthS, pairRank) => ({
       unit: 'kind of request',
       place,
-      family: kind,
+      // What came before the first request of a call belongs to another call.
+      family: number === 1 ? kind.replace(/ after .*/, '') : kind,
       way,
       rank: rank + findRank(),
       ...(pairRank !== undefined && { pairRank: pairRank + findRank() }),
       at,
       for: lengthS === 0 ? actsAt - at : Math.ceil(1e4 * (actsAt - at + lengthS)) / 1e4,
       plan,
+      ...(lengthS === 0 && times.length >= MIN_REPEATS && { next }),
       actsAt,
     })
     return [{ ...request, actsAt, toPoint }]

@@ -15,12 +15,15 @@ export class Lane {
 const RANK_PER_SECOND = 0.004
 
 const rankOf = (task: Task | undefined): number =>
-  task === undefined ? Infinity : task.rank + RANK_PER_SECOND * (task.lane?.spentS ?? 0)
+  (task?.lanes ?? []).reduce(
+    (rank, { spentS }) => rank + RANK_PER_SECOND * spentS,
+    task?.rank ?? Infinity,
+  )
 
 export interface Task {
   /** Tasks with a lower rank come first, and of equal ones the oldest. */
   readonly rank: number
-  readonly lane?: Lane
+  readonly lanes?: readonly Lane[]
   readonly goal?: Goal
   plan(): RunRecord
   learn(result: RunResult): void
@@ -66,7 +69,12 @@ export class Agenda {
   }
 
   cover(goal: Goal): void {
-    this.goals.get(nameGoal(goal))!.isCovered = true
+    this.goals.set(nameGoal(goal), { ...goal, isCovered: true })
+  }
+
+  /** Takes back a goal that cannot be reached. */
+  drop(goal: Goal): void {
+    this.goals.delete(nameGoal(goal))
   }
 
   get hasGoals(): boolean {

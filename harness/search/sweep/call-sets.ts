@@ -47,6 +47,12 @@ const groupByF = (calls: readonly Call[]): readonly (readonly Call[])[] =>
 const countRetries = ({ call, after }: CallSet): number =>
   after.filter(({ f }) => f === call.f).length
 
+/** Whether the call under test follows a different call with the same `f` and key. */
+export const isOverwrite = ({ before, call }: CallSet): boolean => {
+  const last = before.at(-1)
+  return call.key !== undefined && last?.f === call.f && !isRepeat(last, call)
+}
+
 export class Sample {
   private readonly calls: readonly Call[]
   private readonly setUp: readonly Call[]
@@ -67,10 +73,13 @@ export class Sample {
 
   /** Chooses sets until no call of the sample adds anything new, the most novel first. */
   chooseSets(): readonly CallSet[] {
+    // A read of nothing shows little, so a read after one write comes first.
+    const measure = ({ before, call }: CallSet): number =>
+      before.length === 0 && this.isRead(call) ? 1.5 : before.length
     let left = this.calls
       .map((call) => this.surround(call))
       .filter(({ before }) => before.length <= MAX_BEFORE + this.setUp.length)
-      .toSorted((a, b) => a.before.length - b.before.length || countRetries(b) - countRetries(a))
+      .toSorted((a, b) => measure(a) - measure(b) || countRetries(b) - countRetries(a))
       .map((set) => ({ set, features: listFeatures(set) }))
     const chosen: CallSet[] = []
     while (chosen.length < MAX_SETS) {

@@ -7,6 +7,7 @@
  * 3. The set runs again for each new point. At a point that holds something back, it also runs with each rival call.
  *    Each such point is also held once while the whole sample goes on.
  * 4. If a fault reveals new points, such as those of a retry or a recovery, these get a second fault.
+ * 5. Between these, a few busy runs (`busy-runs.ts`) try many places at once.
  *
  * The idea of one fault at each distinct request is that of Filibuster (Meiklejohn et al., "Service-Level Fault Injection
  * Testing", 2021). Unlike Filibuster, this needs no instrumented client library.
@@ -24,9 +25,11 @@ import { planRun } from '../../run/plan.ts'
 import { isBefore } from '../../run/schedule/times.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { type Agenda, type Goal, Lane, nameGoal } from './agenda.ts'
-import { type CallSet, rebindResults, Sample } from './call-sets.ts'
+import { listSeries, listSlowedRuns } from './busy-runs.ts'
+import { type CallSet, isOverwrite, rebindResults, Sample } from './call-sets.ts'
 import { isRepeat } from './relations.ts'
 import { findEndOfFaults, type Script, toPlannedCall, toSchedule, toScript } from './script.ts'
+import { isSample, Shares } from './shares.ts'
 
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
 const WATCH_S = { usual: 3, longest: 12 }
@@ -42,9 +45,10 @@ const LIKELY_NEW_RANK = 0.2
 const VAIN_PROBE_S = 25
 /** A request this long after the end of its call comes from a timer, s. */
 const TIMER_S = 1.2
-const MAX_SMALL_CALLS = 12
-/** The runs of the whole sample get the share of this many small sets, because each tests many calls. */
-const BUSY_LANES = 5
+/** Multiplies the configuration's rank for its small runs. Those of a further configuration mostly repeat known places. */
+const LATER_PROBES = 3
+/** The run without calls comes before all sets. */
+const IDLE_RANK = -0.05
 const ORDER = 'order of two calls'
 const MAX_FAULTS = 2
 /** How often a set may be changed because it did not do what it did in the sample. */
@@ -62,6 +66,8 @@ const PENALTY = {
   repeated: 1.2,
   /** A read that fails seldom does harm. */
   read: 0.9,
+  /** A write that replaces another has more to lose than the first one, so it gets the places that both have. */
+  overwrite: -0.11,
   /** For each earlier place of its family. */
   relative: 0.3,
   secondFault: 1.3,
@@ -76,6 +82,8 @@ export interface ExplorerOptions {
   /** A run of the workload without faults. */
   readonly sample: RunRecord
   readonly faults: ReadonlyMap<string, Fault>
+  /** The faults that may slow a busy run down. */
+  readonly slowingFaults: readonly string[]
   readonly topology: Topology
   readonly catalog: Catalog
   readonly agenda: Agenda
@@ -104,7 +112,7 @@ export class Explorer {
   private readonly families = new Map<string, readonly string[]>()
   /** Probes that find no new place put the remaining ones back. */
   private readonly probes = new Lane()
-  private readonly lanes = new Map<string, Lane>()
+  private readonly shares = new Shares()
   /** The goals that this configuration has had first. */
   private readonly own = new Set<string>()
 
@@ -118,7 +126,7 @@ export class Explorer {
       plan: () => sample,
       learn: ({ recording }) => recording && this.learnSample(recording),
     })
-    this.addProbe({ script: idle, rank: -0.5, untilS: WATCH_S.usual })
+    this.addProbe({ script: idle, rank: IDLE_RANK, untilS: WATCH_S.longest })
   }
 
   private learnSample(recording: Recording): void {
@@ -137,6 +145,28 @@ export class Explorer {
       fromS: roundToTenthMs(WARM_UP_SHARE * run.timeLimitS),
     }
     this.addProbe({ script, rank: LIKELY_NEW_RANK, untilS: run.timeLimitS, isBusy: true })
+    this.addBusyRuns(recording, script)
+  }
+
+  private addBusyRuns(recording: Recording, script: Script): void {
+    const { sample, faults, slowingFaults, catalog, agenda } = this.options
+    const points = this.listPoints(recording, script, sample.timeLimitS)
+    const series = [...faults.keys()].flatMap((name) =>
+      listSeries(
+        sample,
+        name,
+        points.filter(({ fault }) => fault === name),
+      ),
+    )
+    const runs = [...listSlowedRuns(sample, recording, slowingFaults), ...series]
+    for (const { goal, rank, episodes, timeLimitS } of runs)
+      agenda.add({
+        rank: this.options.rank + rank,
+        goal,
+        plan: () =>
+          planRun({ ...sample, timeLimitS, schedule: { episodes }, lenientFaults: true }, catalog),
+        learn: (result) => countEffects(result) > 0 && agenda.cover(goal),
+      })
   }
 
   private addSet(set: CallSet, repairs = 0): void {
@@ -150,9 +180,9 @@ export class Explorer {
     // The points of a run are unknown until it is recorded, so the summary counts these runs too.
     const goal = { unit: 'small run', place, way: 'recorded' }
     agenda.add({
-      rank: this.options.rank + probe.rank + PENALTY.probe,
+      rank: LATER_PROBES * this.options.rank + probe.rank + PENALTY.probe,
       ...(probe.script.calls.length > 0 && { goal }),
-      ...(probe.rank > LIKELY_NEW_RANK && { lane: this.probes }),
+      ...(probe.rank > LIKELY_NEW_RANK && { lanes: [this.probes] }),
       plan: () => this.planRun(probe.script, probe.untilS),
       learn: ({ recording, verdict }) => {
         if (recording === undefined) return
@@ -182,12 +212,13 @@ export class Explorer {
     const families = this.families.size
     for (const point of points) {
       const isBackground = this.background.has(point.place)
+      // A run without calls may have no verdict, so a set that has the same point should get it.
       const rank =
-        Math.max(0, probe.rank) + (isBackground ? PENALTY.background : this.findRankInFamily(point))
+        Math.abs(probe.rank) + (isBackground ? PENALTY.background : this.findRankInFamily(point))
       const isInRead = set !== undefined && !isBackground && this.sample!.isRead(set.call)
-      this.addBranch(script, point, rank + (isInRead ? PENALTY.read : 0))
-      if (set && point.pairRank !== undefined)
-        this.addPairs(set, point, rank + point.pairRank, isBackground)
+      const penalty = isInRead ? PENALTY.read : set && isOverwrite(set) ? PENALTY.overwrite : 0
+      this.addBranch(script, point, rank + penalty)
+      if (set && point.pairRank !== undefined) this.addPairs(set, point, rank, isBackground)
     }
     if (probe.rank > LIKELY_NEW_RANK && this.families.size === families)
       this.probes.spentS += VAIN_PROBE_S
@@ -212,7 +243,7 @@ export class Explorer {
         episodes: [{ ...toEpisode(point), for: roundToTenthMs(actsAt - at + HOLD_S.busy) }],
       }
       const place = [point.fault, point.family ?? point.place].join('\n')
-      this.addGoal({ unit: ORDER, place, way: 'under load' }, held, rank + pairRank)
+      this.addGoal({ unit: ORDER, place, way: 'under load' }, held, [rank, pairRank])
     }
   }
 
@@ -240,7 +271,7 @@ export class Explorer {
     if (script.episodes.some(isBusy)) return
     const branch = { ...script, episodes: [...script.episodes, episode], fromS: actsAt }
     const goal = { unit, place, ...(way !== undefined && { way }) }
-    this.addGoal(goal, branch, rank + point.rank, (recording) => {
+    this.addGoal(goal, branch, [rank, point.rank], (recording) => {
       if (branch.episodes.length < MAX_FAULTS) this.followUp(branch, recording, rank)
     })
   }
@@ -261,7 +292,7 @@ export class Explorer {
   /** Adds the runs in which a rival call runs while the call of a set stands at this point. */
   private addPairs(set: CallSet, point: Point, rank: number, isBackground: boolean): void {
     const script = toScript(set)
-    const { at, actsAt = at } = point
+    const { at, actsAt = at, pairRank = 0 } = point
     const isLate = actsAt > script.fromS + (set.call.endS - set.call.at) + TIMER_S
     const longHold = isLate ? PENALTY.longHoldOfTimer : PENALTY.longHold
     for (const { call: rival, isRelated } of set.rivals)
@@ -275,42 +306,36 @@ export class Explorer {
         }
         const penalty =
           (isRelated ? 0 : PENALTY.unrelatedRival) +
-          (this.sample!.isRead(rival) ? PENALTY.readingRival : 0) +
-          (isLong ? longHold : 0)
+          (this.sample!.isRead(rival) ? PENALTY.readingRival : 0)
         const first = isBackground ? 'background work' : set.call.f
         const second = isRepeat(set.call, rival) ? 'the same call' : rival.f
         const place = [first, second, point.fault, point.place, isLong].join('\n')
         const goal = { unit: ORDER, place, way: `${first} and ${second}` }
-        this.addGoal(goal, pair, rank + penalty)
+        this.addGoal(goal, pair, [rank + penalty, pairRank + (isLong ? longHold : 0)])
       }
   }
 
+  /** @param wayRank that of the way to fail; `rank` is that of the place */
   private addGoal(
     goal: Goal,
     script: Script,
-    rank: number,
+    [rank, wayRank]: readonly [number, number],
     learn?: (seen: Recording) => void,
   ): void {
     const { agenda, sample } = this.options
-    const { calls, episodes } = script
-    // The runs of the sample differ in their lengths, and still form one lane.
-    const isBusy = calls.length > MAX_SMALL_CALLS
-    const fs = isBusy ? [] : calls.map(({ f }) => f)
-    const kind = [goal.unit, fs, calls[0]?.key, episodes.length].join()
-    const lane = this.lanes.get(kind) ?? new Lane()
-    this.lanes.set(kind, lane)
+    const share = this.shares.find(goal, script, wayRank)
     const name = nameGoal(goal)
     if (!agenda.has(goal)) this.own.add(name)
     agenda.add(
       {
-        rank: this.options.rank + rank + (this.own.has(name) ? 0 : PENALTY.repeated),
-        lane,
+        rank: this.options.rank + rank + share.rank + (this.own.has(name) ? 0 : PENALTY.repeated),
+        lanes: share.lanes,
         goal,
         plan: () => this.planRun(script, findEndOfFaults(script)),
         learn: (result) => {
-          lane.spentS +=
-            Math.max(1, result.recording?.events.at(-1)?.at ?? 0) / (isBusy ? BUSY_LANES : 1)
-          if (!hasTested(result, script)) return
+          share.charge(result.recording)
+          if (countEffects(result) < script.episodes.length) return
+          if (!isSample(script) && isLastCallUnsent(script, result)) return agenda.drop(goal)
           agenda.cover(goal)
           if (result.recording && result.verdict.outcome === 'valid') learn?.(result.recording)
         },
@@ -345,7 +370,14 @@ const toEpisode = ({ at, for: length, fault, plan }: Point): PlannedEpisode => (
   plan,
 })
 
-/** Whether a run has a verdict, and all its faults have taken effect. */
-const hasTested = ({ verdict, activity }: RunResult, { episodes }: Script): boolean =>
-  verdict.valid !== 'unknown' &&
-  Object.values(activity?.faults ?? {}).reduce((sum, count) => sum + count, 0) === episodes.length
+/** How many episodes have taken effect. Those of a run without a verdict do not count. */
+const countEffects = ({ verdict, activity }: RunResult): number =>
+  verdict.valid === 'unknown'
+    ? 0
+    : Object.values(activity?.faults ?? {}).reduce((sum, count) => sum + count, 0)
+
+/** A workload refuses a planned call that lacks the call that its input came from. Such an order cannot happen. */
+const isLastCallUnsent = ({ calls }: Script, { recording }: RunResult): boolean => {
+  const last = recording?.calls[calls.length - 1]
+  return last?.outcome === 'fail' && last.endS === last.at
+}

@@ -50,14 +50,14 @@ const record = (run: RunRecord): Recording => {
   }
 }
 
-const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true) => {
+const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true, see = record) => {
   const sweep = new Sweep({ ...hunt, faults }, catalog, 1)
   const runs: RunRecord[] = []
   for (let run = sweep.next(); run !== undefined; run = sweep.next()) {
     runs.push(run)
     const activity = { faults: { any: takesEffect(run) ? run.schedule.episodes.length : 0 } }
     const verdict = { valid: true, outcome: 'valid' }
-    sweep.learn(run, { verdict, activity, recording: record(run) } as unknown as RunResult)
+    sweep.learn(run, { verdict, activity, recording: see(run) } as unknown as RunResult)
   }
   return {
     runs: runs.filter(({ schedule }) => schedule.episodes.length > 0),
@@ -72,7 +72,8 @@ test('each distinct request is lost once, the last one of a call first, and back
     'lose-request READ',
     'lose-request POLL',
   ])
-  expect(runs.map(({ schedule }) => schedule.calls!.length).slice(0, 2)).toEqual([1, 1])
+  // The second call replaces the first, so it has more to lose.
+  expect(runs.map(({ schedule }) => schedule.calls!.length).slice(0, 2)).toEqual([2, 2])
   expect(lines).toEqual(['  3 kinds of requests: 3 lost; none left'])
 })
 
@@ -104,6 +105,57 @@ test('a second call runs while the first one waits for each of its answers', () 
 test('a run whose fault had no effect covers nothing', () => {
   const { lines } = search(['lose-request'], (run) => !describeFaults(run).includes('READ'))
   expect(lines).toEqual(['  3 kinds of requests: 2 lost; 1 run left'])
+})
+
+test('an order whose second call the workload refuses does not count as tried', () => {
+  const refuseRival = (run: RunRecord): Recording => {
+    const { calls, events } = record(run)
+    if (run.schedule.episodes.length === 0 || calls.length !== 2) return { calls, events }
+    return { events, calls: [calls[0]!, { ...calls[1]!, outcome: 'fail', endS: calls[1]!.at }] }
+  }
+  expect(search(['delay-answer']).lines.join()).toContain('start and start')
+  expect(search(['delay-answer'], undefined, refuseRival).lines.join()).not.toContain(
+    'start and start',
+  )
+})
+
+test('slowed runs draw their calls from the workload, and slow only the disks that are synced', () => {
+  const sync = { type: 'sync', node: 'p1', call: 'fsync', file: 'log', changes: [], at: 1 } as const
+  const withSync = (run: RunRecord) => ({ ...record(run), events: [...record(run).events, sync] })
+  const faults = ['lose-answer', 'slow', 'disk-slow']
+  const listSlowed = (see: typeof record) =>
+    search(faults, undefined, see).runs.filter(({ schedule }) => schedule.calls === undefined)
+  expect(listSlowed(withSync)[0]!.schedule.episodes).toMatchObject([
+    { fault: 'slow', plan: { links: { of: 'all' } } },
+    { fault: 'disk-slow', plan: { targets: ['p1'] } },
+  ])
+  expect(listSlowed(record).map(describeFaults).join()).not.toContain('disk-slow')
+})
+
+test('one busy run loses each frequent request once, and does not wait for a rare one', () => {
+  const busy = Array.from({ length: 30 }, (_, nth) => ({ ...SAMPLE[0]!, at: nth / 10 }))
+  const see = (run: RunRecord) => record({ ...run, schedule: { calls: busy, ...run.schedule } })
+  const { runs } = search(['lose-request'], undefined, see)
+  const series = runs.filter(({ schedule }) => schedule.calls === undefined)
+  expect(series.map(describeFaults)).toEqual(['lose-request WRITE + lose-request READ'])
+})
+
+test('an unlikely way to fail begins before the likeliest one is used up', () => {
+  const see = (run: RunRecord): Recording => {
+    const { calls, events } = record(run)
+    const copies = [...'abcdefghij'].flatMap((letter, nth) =>
+      events.map((event) =>
+        'words' in event
+          ? { ...event, words: `${event.words} ${letter}`, number: 100 * nth + event.number }
+          : event,
+      ),
+    )
+    return { calls, events: copies }
+  }
+  const faults = search(['lose-answer', 'hang-up'], undefined, see).runs.map(describeFaults)
+  const first = faults.findIndex((one) => one.startsWith('hang-up'))
+  expect(first).toBeGreaterThan(3)
+  expect(faults.slice(first).join()).toContain('lose-answer READ')
 })
 
 test('the sample of a high rate lasts long enough to be planned', () => {

@@ -16,6 +16,7 @@ import { buildTopology } from '../../run/schedule/topology.ts'
 import { drawRun, type Hunt, hasOwnSchedule, possibleFaults } from '../hunt/draw.ts'
 import { Variety } from '../hunt/variety.ts'
 import { Agenda, type Task, type UnitCoverage } from './agenda.ts'
+import { SLOWING_FAULTS } from './busy-runs.ts'
 import { Explorer } from './explorer.ts'
 
 /** About 120 calls, from which the small runs take theirs. */
@@ -23,23 +24,28 @@ const SAMPLE = { timeLimitS: 3, rate: 40 }
 const MIN_CLIENTS = 5
 const MAX_CONFIGURATIONS = 12
 /** Is added to the ranks of each further configuration. */
-const CONFIGURATION_RANK = 0.4
+const CONFIGURATION_RANK = 0.3
 
 /** Returns the faults that a hunt can search systematically; none if it has a schedule of its own, or another backend. */
 export const listSweptFaults = (hunt: Hunt, catalog: Catalog): ReadonlyMap<string, Fault> => {
   if (!backends[hunt.backend].isInspectable || hasOwnSchedule(hunt)) return new Map()
+  const names = [...catalog.faults].flatMap(([name, { listPoints }]) => (listPoints ? [name] : []))
+  return new Map(
+    keepPossible(names, hunt, catalog).map((name) => [name, catalog.faults.get(name)!]),
+  )
+}
+
+const keepPossible = (
+  names: readonly string[],
+  hunt: Hunt,
+  catalog: Catalog,
+): readonly string[] => {
   const system = requirePlugIn('system', catalog.systems, hunt.system)
-  const wanted = [...catalog.faults].filter(
-    ([name, fault]) => fault.listPoints !== undefined && (hunt.faults?.includes(name) ?? true),
-  )
+  const faults = names.filter((name) => hunt.faults?.includes(name) ?? true)
   // Random runs spare the disks of programs, and of clusters in which a node has none. A recording shows which nodes use theirs.
-  const abilities = [...(hunt.abilities ?? []), 'processes', 'volume', 'breakpoint']
-  const possible = possibleFaults(
-    { ...hunt, abilities, faults: wanted.map(([name]) => name) },
-    system,
-    catalog,
-  )
-  return new Map(wanted.filter(([name]) => possible.includes(name)))
+  const abilities = [...(hunt.abilities ?? []), 'processes', 'volume', 'breakpoint', 'disk-rate']
+  const possible = possibleFaults({ ...hunt, abilities, faults }, system, catalog)
+  return faults.filter((name) => possible.includes(name))
 }
 
 export class Sweep {
@@ -143,6 +149,7 @@ export class Sweep {
     new Explorer({
       sample,
       faults: listSweptFaults(hunt, catalog),
+      slowingFaults: keepPossible(SLOWING_FAULTS, hunt, catalog),
       topology,
       catalog,
       agenda,
