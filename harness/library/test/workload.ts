@@ -174,7 +174,9 @@ const choosePauseMs = (
     const own = answers.filter(({ invoke }) => invoke.f === name)
     const unchangedMs = own.length === 0 ? 0 : measureUnchangedMs(own, (value) => value)
     const watchedMs = own.length === 0 ? 0 : (own.at(-1)!.invoke.time - own[0]!.invoke.time) / 1e6
-    const ends = [STABLE_MS - unchangedMs, settleMs - unchangedMs, settleMs - watchedMs]
+    // An answer that flaps must not look stable.
+    if (unchangedMs < STABLE_MS) return 0
+    const ends = [settleMs - unchangedMs, settleMs - watchedMs]
     return Math.min(3 * unchangedMs, ...ends.filter((ms) => ms > 0))
   })
   return Math.ceil(Math.max(POLL_MS.shortest, Math.min(POLL_MS.longest, ...pauses)))
