@@ -31,8 +31,8 @@ test.each(SHOP_MISTAKES)(
     expect(output, all).toMatch(new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`))
     expect(output).toContain('exact: 2 of 2')
     // The sample may already show a mistake without any fault, and a busy run with slow links.
-    expect(output).toMatch(
-      /; (no faults|faults: slow) broken |the request "\w.*" from (api|worker) to \w+/,
+    expect(output, all).toMatch(
+      /; no faults broken |; faults: slow|the request "\w.*" from (api|worker) to \w+/,
     )
   },
   // A hunt takes about two minutes of a processor, which other tests share.

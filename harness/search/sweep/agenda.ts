@@ -69,12 +69,7 @@ export class Agenda {
   }
 
   cover(goal: Goal): void {
-    this.goals.set(nameGoal(goal), { ...goal, isCovered: true })
-  }
-
-  /** Takes back a goal that cannot be reached. */
-  drop(goal: Goal): void {
-    this.goals.delete(nameGoal(goal))
+    this.goals.get(nameGoal(goal))!.isCovered = true
   }
 
   get hasGoals(): boolean {

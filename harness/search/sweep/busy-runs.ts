@@ -5,6 +5,7 @@
 
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
+import { testsProgram } from '../../../results/user-system.ts'
 import type { FaultPoint, Recording } from '../../plugin/recording.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import type { Goal } from './agenda.ts'
@@ -23,9 +24,9 @@ interface Slowdown {
   readonly rank: number
 }
 
-/** The delays are far below usual timeouts, so that the calls still succeed. */
+/** The delays are far below usual timeouts. A slow disk excuses a crash, so the first run has none. */
 const SLOWDOWNS: readonly Slowdown[] = [
-  { delayMs: 15, bytesPerSecond: 262_144, length: 2, rank: 0.1 },
+  { delayMs: 15, length: 2, rank: 0.1 },
   { bytesPerSecond: 131_072, length: 2, rank: 0.5 },
   { delayMs: 40, length: 4, rank: 0.6 },
   { delayMs: 10, bytesPerSecond: 524_288, length: 6, rank: 0.9 },
@@ -50,6 +51,8 @@ export const listSlowedRuns = (
   { events }: Recording,
   faults: readonly string[],
 ): readonly BusyRun[] => {
+  // The promises of a program, such as a latency, assume the network of Maelstrom.
+  if (testsProgram(sample) || sample.expectLatency !== undefined) return []
   const syncs = events.filter((event) => event.type === 'sync').filter(({ at }) => at > 0)
   const targets = [...new Set(syncs.map(({ node }) => node))]
   return SLOWDOWNS.flatMap(({ delayMs, bytesPerSecond, length, rank }, nth) => {

@@ -165,7 +165,7 @@ export class Explorer {
         goal,
         plan: () =>
           planRun({ ...sample, timeLimitS, schedule: { episodes }, lenientFaults: true }, catalog),
-        learn: (result) => countEffects(result) > 0 && agenda.cover(goal),
+        learn: (result) => countEffects(result) > episodes.length / 2 && agenda.cover(goal),
       })
   }
 
@@ -335,7 +335,7 @@ export class Explorer {
         learn: (result) => {
           share.charge(result.recording)
           if (countEffects(result) < script.episodes.length) return
-          if (!isSample(script) && isLastCallUnsent(script, result)) return agenda.drop(goal)
+          if (!isSample(script) && isLastCallUnsent(script, result)) return
           agenda.cover(goal)
           if (result.recording && result.verdict.outcome === 'valid') learn?.(result.recording)
         },
@@ -376,7 +376,7 @@ const countEffects = ({ verdict, activity }: RunResult): number =>
     ? 0
     : Object.values(activity?.faults ?? {}).reduce((sum, count) => sum + count, 0)
 
-/** A workload refuses a planned call that lacks the call that its input came from. Such an order cannot happen. */
+/** A workload refuses a planned call that lacks the call that its input came from. That order has not been tried then. */
 const isLastCallUnsent = ({ calls }: Script, { recording }: RunResult): boolean => {
   const last = recording?.calls[calls.length - 1]
   return last?.outcome === 'fail' && last.endS === last.at

@@ -125,10 +125,11 @@ test('slowed runs draw their calls from the workload, and slow only the disks th
   const faults = ['lose-answer', 'slow', 'disk-slow']
   const listSlowed = (see: typeof record) =>
     search(faults, undefined, see).runs.filter(({ schedule }) => schedule.calls === undefined)
-  expect(listSlowed(withSync)[0]!.schedule.episodes).toMatchObject([
+  expect(listSlowed(withSync).at(-1)!.schedule.episodes).toMatchObject([
     { fault: 'slow', plan: { links: { of: 'all' } } },
     { fault: 'disk-slow', plan: { targets: ['p1'] } },
   ])
+  expect(listSlowed(withSync)[0]!.schedule.episodes).toHaveLength(1)
   expect(listSlowed(record).map(describeFaults).join()).not.toContain('disk-slow')
 })
 
