@@ -30,9 +30,9 @@ test.each(SHOP_MISTAKES)(
     const output = stdout.replaceAll(/\s+/g, ' ')
     expect(output, all).toMatch(new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`))
     expect(output).toContain('exact: 2 of 2')
-    // The sample may already show a mistake without any fault, and a busy run with slow links.
+    // The sample may already show a mistake without any fault, and so may a busy run, with slow links or after a delay.
     expect(output, all).toMatch(
-      /; no faults broken |; faults: slow|the request "\w.*" from (api|worker) to \w+/,
+      /; no faults broken |; faults: slow|the last one before, delay-|the request "\w.*" from (api|worker) to \w+/,
     )
   },
   // A hunt takes about two minutes of a processor, which other tests share.
