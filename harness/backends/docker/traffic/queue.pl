@@ -54,9 +54,10 @@ sub queued {
     my $chain = $_;
     map { "-A $chain -p icmpv6 --icmpv6-type neighbour-$_ -j RETURN\n" } qw(solicitation advertisement);
   } qw(INPUT OUTPUT) if $six && @rules;
-  "*security\n:INPUT ACCEPT [0:0]\n:OUTPUT ACCEPT [0:0]\n@{[join '', @rules]}COMMIT\n";
+  "*security\n:INPUT ACCEPT [0:0]\n:OUTPUT ACCEPT [0:0]\n-F\n@{[join '', @rules]}COMMIT\n";
 }
 
+# The kernel drops all queued packets when a chain is deleted. So this keeps the chains (-n), and replaces only their rules.
 sub load {
   my @loads = map {
     my ($program, $text) = @$_;
@@ -65,16 +66,18 @@ sub load {
     $load;
   } (
     ['nft -f -', untracked(@_)],
-    ['iptables-nft-restore', queued(0, @_)],
-    -e '/proc/sys/net/ipv6' ? ['ip6tables-nft-restore', queued(1, @_)] : (),
+    ['iptables-nft-restore -n', queued(0, @_)],
+    -e '/proc/sys/net/ipv6' ? ['ip6tables-nft-restore -n', queued(1, @_)] : (),
   );
   for (@loads) { close $_ or die "cannot load the rules of queues\n" }
 }
 
+# Runs "flush" or "delete" on all tables.
 sub unload {
+  my ($verb) = @_;
   open(my $nft, '|-', 'nft -f -') or die "nft: $!";
   my @tables = ('ip security', 'ip6 security', 'inet schism_queue');
-  syswrite($nft, join '', map { "table $_ {}\ndelete table $_\n" } @tables);
+  syswrite($nft, join '', map { "table $_ {}\n$verb table $_\n" } @tables);
   close $nft or die "cannot delete the rules of queues\n";
 }
 
@@ -240,8 +243,7 @@ sub obey {
 
 sub serve {
   my ($listen) = @_;
-  my $is_over = 0;
-  until ($is_over) {
+  while (1) {
     my $time = now();
     while (@waiting && $waiting[0][0] <= $time) { my $packet = shift @waiting; verdict($packet->[1], $packet->[2]) }
     my $left = @waiting ? $waiting[0][0] - $time : 1;
@@ -254,11 +256,15 @@ sub serve {
     my $line = '';
     while ($line !~ /\n/ && sysread($asks, $line, 65536, length $line)) {}
     chomp $line;
+    return drain() if $line eq 'end';
     my $answer = obey($line);
     syswrite($asks, $answer) if length $answer;
     close $asks;
-    $is_over = $line eq 'end';
   }
+  drain();
+}
+
+sub drain {
   release(\@waiting); release(\@held);
   1 while receive(64);
 }
@@ -282,4 +288,5 @@ $SIG{PIPE} = 'IGNORE';
 start() if !defined ask('ping') && $command =~ /^set /;
 my $answer = ask($command);
 if ($command eq 'counts') { print $answer if defined $answer; exit 0 }
-if (length $answer) { load(split / /, $answer) } else { unload(); ask('end') }
+# The server must empty its queue after the last rule has gone, and before the chains go.
+if (length $answer) { load(split / /, $answer) } else { unload('flush'); ask('end'); unload('delete') }

@@ -202,6 +202,9 @@ describe('shaped links', () => {
     await expect
       .poll(async () => (await traffic().counts('hold')).find(({ link }) => link.to === 'n2'))
       .toMatchObject({ touched: 20 })
+    // Another kind of shaping reloads the rules, which must not drop what is held.
+    await traffic().shape(shaped, { kind: 'delay', ms: 1, jitterMs: 0, distribution: 'uniform' })
+    await traffic().clear('delay')
     await cluster.sleep(150)
     await traffic().clear('hold')
     const [{ replies }] = (await waiting) as readonly [Echo]
