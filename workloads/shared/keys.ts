@@ -88,22 +88,23 @@ export const readUntilStuck =
     countProgress: (value: never) => number,
   ) =>
   (keys: readonly Key[]): Generator<C> => {
+    const patienceNs = milliseconds(graceMs + LAST_READS_MS)
     const from = (
       reads: Generator<C>,
       counts: ReadonlyMap<unknown, number>,
       until?: number,
     ): Generator<C> => ({
       step(context) {
-        const end = until ?? context.time + milliseconds(2 * graceMs + 1000)
+        const end = until ?? context.time + patienceNs
         const step = context.time < end ? reads.step(context) : { kind: 'done' as const }
         return step.kind === 'done' ? step : { ...step, next: from(step.next, counts, end) }
       },
       update(context, event) {
         const next = reads.update(context, event)
-        const count = event.type === 'ok' ? countProgress(event.value as never) : 0
-        if (count <= (counts.get(event.key) ?? 0)) return from(next, counts, until)
-        const end = Math.max(until ?? 0, context.time + milliseconds(graceMs + LAST_READS_MS))
-        return from(next, new Map(counts).set(event.key, count), end)
+        const count = event.type === 'ok' ? countProgress(event.value as never) : -1
+        // The first answer counts as progress. If a start has timed out, only that answer shows that the work exists.
+        if (count <= (counts.get(event.key) ?? -1)) return from(next, counts, until)
+        return from(next, new Map(counts).set(event.key, count), context.time + patienceNs)
       },
     })
     return from(readUntilSettled<C>((MAX_GRACE_PERIODS * graceMs) / 2, isSettled)(keys), new Map())
