@@ -4,8 +4,8 @@
  *
  * 1. A sample of the workload gives small sets of calls (`call-sets.ts`).
  * 2. Each set runs without faults, and each fault lists the points at which it could have acted.
- * 3. The set runs again for each new point. At a point that holds something back, it also runs with each rival call.
- *    Each such point is also held once while the whole sample goes on.
+ * 3. The set runs again for each new point. At a point that holds something back, it also runs with each rival call
+ *    and with each restart (`orders.ts`). Each such point is also held once while the whole sample goes on.
  * 4. If a fault reveals new points, such as those of a retry or a recovery, these get a second fault.
  * 5. Between these, a few busy runs (`busy-runs.ts`) try many places at once.
  *
@@ -19,7 +19,7 @@ import { testsProgram } from '../../../results/user-system.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Fault } from '../../plugin/fault.ts'
-import type { FaultPoint, Recording } from '../../plugin/recording.ts'
+import type { Recording } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { planRun } from '../../run/plan.ts'
 import { isBefore } from '../../run/schedule/times.ts'
@@ -27,29 +27,32 @@ import { roundToTenthMs } from '../minimize/reductions.ts'
 import { type Agenda, type Goal, Lane, nameGoal } from './agenda.ts'
 import { listSeries, listSlowedRuns } from './busy-runs.ts'
 import { type CallSet, isOverwrite, rebindResults, Sample } from './call-sets.ts'
-import { isRepeat } from './relations.ts'
-import { findEndOfFaults, type Script, toPlannedCall, toSchedule, toScript } from './script.ts'
+import { listPairs, listRestarts, ORDER, RESTART } from './orders.ts'
+import {
+  findEndOfFaults,
+  type Point,
+  type Script,
+  toEpisode,
+  toPlannedCall,
+  toSchedule,
+  toScript,
+} from './script.ts'
 import { isSample, Shares } from './shares.ts'
 
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
 const WATCH_S = { usual: 3, longest: 12 }
-/** How long a rival call runs while the first call is held, s. The long hold outlasts short leases. */
-const HOLD_S = { brief: 0.3, busy: 1.3, long: 6 }
+/** How long a request is held while the sample goes on, s. */
+const BUSY_HOLD_S = 1.3
 /** Faults hit the sample only after this share of its time, so that its calls have built some state. */
 const WARM_UP_SHARE = 0.2
-/** The rival begins this long before a long hold ends, s. */
-const LATE_RIVAL_S = 1
 /** Sets up to this rank differ so much that each gets its probe, whatever the others have found. */
 const LIKELY_NEW_RANK = 0.2
 /** A probe without a new family of places counts as a run of this length, s. */
 const VAIN_PROBE_S = 25
-/** A request this long after the end of its call comes from a timer, s. */
-const TIMER_S = 1.2
 /** Multiplies the configuration's rank for its small runs. Those of a further configuration mostly repeat known places. */
 const LATER_PROBES = 3
 /** The run without calls comes before all sets. */
 const IDLE_RANK = -0.05
-const ORDER = 'order of two calls'
 const MAX_FAULTS = 2
 /** How often a set may be changed because it did not do what it did in the sample. */
 const MAX_REPAIRS = 4
@@ -71,27 +74,20 @@ const PENALTY = {
   /** For each earlier place of its family. */
   relative: 0.3,
   secondFault: 1.3,
-  unrelatedRival: 1.5,
-  readingRival: 0.8,
-  longHold: 0.3,
-  /** A request long after its call has ended often renews a lease. */
-  longHoldOfTimer: 0,
 }
 
 export interface ExplorerOptions {
   /** A run of the workload without faults. */
   readonly sample: RunRecord
   readonly faults: ReadonlyMap<string, Fault>
-  /** The faults that may slow a busy run down. */
-  readonly slowingFaults: readonly string[]
+  /** The faults without points that the search may use: to slow a busy run down, and to restart a node. */
+  readonly otherFaults: readonly string[]
   readonly topology: Topology
   readonly catalog: Catalog
   readonly agenda: Agenda
   /** Is added to the rank of all runs. */
   readonly rank: number
 }
-
-type Point = FaultPoint & { readonly fault: string }
 
 interface Probe {
   readonly script: Script
@@ -149,7 +145,7 @@ export class Explorer {
   }
 
   private addBusyRuns(recording: Recording, script: Script): void {
-    const { sample, faults, slowingFaults, catalog, agenda } = this.options
+    const { sample, faults, otherFaults, catalog, agenda } = this.options
     const points = this.listPoints(recording, script, sample.timeLimitS)
     const series = [...faults.keys()].flatMap((name) =>
       listSeries(
@@ -158,7 +154,7 @@ export class Explorer {
         points.filter(({ fault }) => fault === name),
       ),
     )
-    const runs = [...listSlowedRuns(sample, recording, slowingFaults), ...series]
+    const runs = [...listSlowedRuns(sample, recording, otherFaults), ...series]
     for (const { goal, rank, episodes, timeLimitS } of runs)
       agenda.add({
         rank: this.options.rank + rank,
@@ -218,7 +214,7 @@ export class Explorer {
       const isInRead = set !== undefined && !isBackground && this.sample!.isRead(set.call)
       const penalty = isInRead ? PENALTY.read : set && isOverwrite(set) ? PENALTY.overwrite : 0
       this.addBranch(script, point, rank + penalty)
-      if (set && point.pairRank !== undefined) this.addPairs(set, point, rank, isBackground)
+      if (set && point.pairRank !== undefined) this.addOrders(set, point, rank, isBackground)
     }
     if (probe.rank > LIKELY_NEW_RANK && this.families.size === families)
       this.probes.spentS += VAIN_PROBE_S
@@ -236,11 +232,11 @@ export class Explorer {
       const waiting = recording.calls.filter((call) => call.at < actsAt && actsAt < call.endS)
       const isInTime = (call: PlannedCall): boolean =>
         call.at <
-        actsAt + (waiting.some(({ thread }) => thread === call.thread) ? 0 : 0.9 * HOLD_S.busy)
+        actsAt + (waiting.some(({ thread }) => thread === call.thread) ? 0 : 0.9 * BUSY_HOLD_S)
       const held = {
         ...script,
         calls: script.calls.filter(isInTime),
-        episodes: [{ ...toEpisode(point), for: roundToTenthMs(actsAt - at + HOLD_S.busy) }],
+        episodes: [{ ...toEpisode(point), for: roundToTenthMs(actsAt - at + BUSY_HOLD_S) }],
       }
       const place = [point.fault, point.family ?? point.place].join('\n')
       this.addGoal({ unit: ORDER, place, way: 'under load' }, held, [rank, pairRank])
@@ -289,30 +285,15 @@ export class Explorer {
     this.addProbe({ script, rank: rank + PENALTY.secondFault, untilS })
   }
 
-  /** Adds the runs in which a rival call runs while the call of a set stands at this point. */
-  private addPairs(set: CallSet, point: Point, rank: number, isBackground: boolean): void {
-    const script = toScript(set)
-    const { at, actsAt = at, pairRank = 0 } = point
-    const isLate = actsAt > script.fromS + (set.call.endS - set.call.at) + TIMER_S
-    const longHold = isLate ? PENALTY.longHoldOfTimer : PENALTY.longHold
-    for (const { call: rival, isRelated } of set.rivals)
-      for (const isLong of isRelated ? [false, true] : [false]) {
-        const holdS = isLong ? HOLD_S.long : HOLD_S.brief + 2 * (rival.endS - rival.at)
-        const startS = roundToTenthMs(actsAt + (isLong ? holdS - LATE_RIVAL_S : 0.005))
-        const pair = {
-          ...script,
-          calls: [...script.calls, toPlannedCall(rival, startS)],
-          episodes: [{ ...toEpisode(point), for: roundToTenthMs(actsAt - at + holdS) }],
-        }
-        const penalty =
-          (isRelated ? 0 : PENALTY.unrelatedRival) +
-          (this.sample!.isRead(rival) ? PENALTY.readingRival : 0)
-        const first = isBackground ? 'background work' : set.call.f
-        const second = isRepeat(set.call, rival) ? 'the same call' : rival.f
-        const place = [first, second, point.fault, point.place, isLong].join('\n')
-        const goal = { unit: ORDER, place, way: `${first} and ${second}` }
-        this.addGoal(goal, pair, [rank + penalty, pairRank + (isLong ? longHold : 0)])
-      }
+  private addOrders(set: CallSet, point: Point, rank: number, isBackground: boolean): void {
+    const { topology, otherFaults } = this.options
+    const held = { set, point, isBackground }
+    const mayRestart = otherFaults.includes(RESTART) && !isBackground
+    for (const { goal, script, penalty, wayRank } of [
+      ...listPairs(held, (call) => this.sample!.isRead(call)),
+      ...(mayRestart ? listRestarts(held, topology) : []),
+    ])
+      this.addGoal(goal, script, [rank + penalty, wayRank])
   }
 
   /** @param wayRank that of the way to fail; `rank` is that of the place */
@@ -362,13 +343,6 @@ export class Explorer {
     return planRun({ ...sample, ...toSchedule(script, endS), lenientFaults: true }, catalog)
   }
 }
-
-const toEpisode = ({ at, for: length, fault, plan }: Point): PlannedEpisode => ({
-  at,
-  for: length,
-  fault,
-  plan,
-})
 
 /** How many episodes have taken effect. Those of a run without a verdict do not count. */
 const countEffects = ({ verdict, activity }: RunResult): number =>

@@ -1,5 +1,6 @@
 /** Turns a set of calls and some episodes into the schedule of a small run. */
 import type { PlannedCall, PlannedEpisode, Schedule } from '../../../results/schedule.ts'
+import type { FaultPoint } from '../../plugin/recording.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CallSet } from './call-sets.ts'
 
@@ -17,6 +18,15 @@ export interface Script {
   /** Further faults act after this time, s. */
   readonly fromS: number
 }
+
+export type Point = FaultPoint & { readonly fault: string }
+
+export const toEpisode = ({ at, for: length, fault, plan }: Point): PlannedEpisode => ({
+  at,
+  for: length,
+  fault,
+  plan,
+})
 
 export const toPlannedCall = ({ thread, f, key, value }: PlannedCall, at: number): PlannedCall => ({
   at,

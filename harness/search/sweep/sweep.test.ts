@@ -102,6 +102,33 @@ test('a second call runs while the first one waits for each of its answers', () 
   }
 })
 
+test('a worker restarts while a request of a call is held, but its database does not', () => {
+  const restarts = search(['delay-request', 'kill']).runs.filter(({ schedule }) =>
+    schedule.episodes.some(({ fault }) => fault === 'kill'),
+  )
+  expect(restarts.map(({ schedule }) => schedule.episodes.map(({ plan }) => plan))).toMatchObject([
+    [{ request: 'WRITE' }, { targets: ['w2'] }],
+    [{ request: 'READ' }, { targets: ['w2'] }],
+  ])
+  for (const [held, kill] of restarts.map(({ schedule }) => schedule.episodes))
+    expect(kill!.at! + kill!.for + 5).toBeLessThan(held!.at! + held!.for)
+})
+
+test('a second call runs while the database holds the sync of the first', () => {
+  const see = (run: RunRecord): Recording => {
+    const { calls, events } = record(run)
+    const sync = { type: 'sync', node: 'p1', call: 'fdatasync', file: 'log', changes: [] } as const
+    const syncs = calls.map(({ at }) => ({ ...sync, at: at + 0.0022 }))
+    return { calls, events: [...events, ...syncs].toSorted((a, b) => a.at - b.at) }
+  }
+  const { runs, lines } = search(['hold-thread'], undefined, see)
+  expect(runs[0]!.schedule).toMatchObject({
+    calls: { length: 2 },
+    episodes: [{ plan: { targets: ['p1'], call: 'fsync', nth: 1 } }],
+  })
+  expect(lines.join()).toMatch(/1 kind of syncs: 1 held.*start and start/)
+})
+
 test('a run whose fault had no effect covers nothing', () => {
   const { lines } = search(['lose-request'], (run) => !describeFaults(run).includes('READ'))
   expect(lines).toEqual(['  3 kinds of requests: 2 lost; 1 run left'])

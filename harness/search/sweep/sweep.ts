@@ -18,6 +18,7 @@ import { Variety } from '../hunt/variety.ts'
 import { Agenda, type Task, type UnitCoverage } from './agenda.ts'
 import { SLOWING_FAULTS } from './busy-runs.ts'
 import { Explorer } from './explorer.ts'
+import { RESTART } from './orders.ts'
 
 /** About 120 calls, from which the small runs take theirs. */
 const SAMPLE = { timeLimitS: 3, rate: 40 }
@@ -149,7 +150,7 @@ export class Sweep {
     new Explorer({
       sample,
       faults: listSweptFaults(hunt, catalog),
-      slowingFaults: keepPossible(SLOWING_FAULTS, hunt, catalog),
+      otherFaults: keepPossible([...SLOWING_FAULTS, RESTART], hunt, catalog),
       topology,
       catalog,
       agenda,
@@ -165,9 +166,8 @@ export class Sweep {
 export const describeSweep = (units: readonly UnitCoverage[]): readonly string[] =>
   units.map(({ unit, places, tried, left }) => {
     const [noun = '', ...rest] = unit.split(' of ')
-    const name = [pluralize(places, noun), ...rest.map((one) => one.replace(/(?<!s)$/, 's'))].join(
-      ' of ',
-    )
+    const plurals = rest.map((one) => (one.includes(' ') ? one : `${one}s`))
+    const name = [pluralize(places, noun), ...plurals].join(' of ')
     const ways = Object.entries(tried).map(([way, count]) => `${count} ${way}`)
     return `  ${name}: ${ways.join(', ') || 'none tried'}; ${left === 0 ? 'none left' : `${pluralize(left, 'run')} left`}`
   })

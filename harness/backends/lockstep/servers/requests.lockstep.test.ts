@@ -1,11 +1,14 @@
 /** Requests between two jails: how the supervisor names them, and what a trap does to them, as Python programs see it. */
 
 import { expect, test } from 'vitest'
+import { loadCatalog } from '../../../base/catalog.ts'
 import { seconds, sleep } from '../../../base/clock.ts'
 import { addSecret } from '../../../base/secrets.ts'
 import type { RequestTrap } from '../../../plugin/capabilities/requests.ts'
+import type { ClusterWith } from '../../../plugin/cluster.ts'
 import type { RecordedEvent } from '../../../plugin/recording.ts'
 import { withTwoNodes } from '../testing/two-nodes.ts'
+import { Links } from './links.ts'
 import { SupervisedRequests } from './requests.ts'
 
 const CLIENT = `
@@ -31,7 +34,9 @@ while ready := select.select(sockets, [], [], 5)[0]:
         if data == b"watch": time.sleep(0.1); s.send(b"key changed")
 `
 
-const talk = (client: string, trap?: Partial<RequestTrap>, isRecorded = true) =>
+type Injector = (cluster: ClusterWith<'requests' | 'reset'>) => Promise<undefined>
+
+const talk = (client: string, trap?: Partial<RequestTrap> | Injector, isRecorded = true) =>
   withTwoNodes(async ({ supervisor, clock, names, run }) => {
     for (const [index, name] of names.entries()) supervisor.createJail(index, name)
     const events: RecordedEvent[] = []
@@ -47,7 +52,16 @@ const talk = (client: string, trap?: Partial<RequestTrap>, isRecorded = true) =>
       part: 'request',
       action: 'lose',
     } as const
-    const hit = trap && (await requests.trap('test', { ...usual, ...trap }, 1000))
+    const cluster = {
+      nodes: names.map((name) => ({ name })),
+      requests,
+      traffic: new Links(supervisor, clock, names).traffic,
+      uptimeMs: () => clock.now() / 1e6,
+      sleep: (ms: number) => sleep(clock, seconds(ms / 1000)),
+    }
+    const hit = await (typeof trap === 'function'
+      ? trap(cluster as never)
+      : trap && requests.trap('test', { ...usual, ...trap }, 1000))
     await sleep(clock, seconds(2))
     await requests.release('test')
     const [sender, receiver] = await outputs
@@ -117,6 +131,27 @@ test('a held answer arrives when it is released', async () => {
   const { sender, receiver } = await talk(THREE_CALLS, trap)
   expect(sender).toMatch(/\('put two', 2.5\)$/)
   expect(receiver).toMatch(/b'put two' 0.5$/)
+})
+
+test.for([
+  [{ victim: 'sender' }, 'a at 0.5 s', "b'put one' 0.5"],
+  [{ victim: 'receiver' }, 'b at 0.5 s', "b'put one' 0.5"],
+  [{ victim: 'sender', heldMs: 200 }, 'a at 0.7 s', ''],
+] as const)('kill-at-request with %j kills %s', async ([plan, victim, arrived]) => {
+  const fault = (await loadCatalog()).faults.get('kill-at-request')!
+  const killed: string[] = []
+  const { receiver } = await talk('ask(connect(), b"put one")', async (cluster) => {
+    const kill = async (names: readonly string[]) =>
+      void killed.push(`${names} at ${(cluster.uptimeMs() / 1000).toFixed(1)} s`)
+    await fault.inject({ ...cluster, processes: { kill } } as never, {
+      ...plan,
+      from: 'a',
+      to: 'b',
+      nth: 1,
+    })
+    await cluster.requests.release('kill-at-request')
+  })
+  expect([killed, receiver]).toEqual([[victim], arrived])
 })
 
 test('neither a recording nor a trap that waits in vain changes a run', async () => {
