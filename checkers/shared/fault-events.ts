@@ -144,7 +144,12 @@ export type FaultRecord =
 /** `value` of a nemesis `info` event with `f: 'observe'`. */
 export type Observation =
   /** The nodes that report themselves as leader. Recorded whenever this set changes. */
-  | { readonly kind: 'primaries'; readonly primaries: readonly string[] }
+  /** `isInferred`: the system has not reported these leaders; schism has inferred them from the traffic. */
+  | {
+      readonly kind: 'primaries'
+      readonly primaries: readonly string[]
+      readonly isInferred?: true
+    }
   /** A node was observed to be the leader of a term. The `election-safety` checker reads these. */
   | { readonly kind: 'leader'; readonly term: string | number; readonly leader: string }
   /** How far nodes' clocks are ahead of the host's, in ms, sampled in runs that may inject clock faults. */

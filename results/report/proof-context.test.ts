@@ -81,6 +81,16 @@ test('every report says that no fault was active, and when the last one ended', 
     )
 })
 
+test('every report names the request that the last fault has hit, even if that fault has ended', () => {
+  const evidence = { held: true, summary: 'lost the request "COMMIT"' }
+  const lost = fault(2, 4, 0, 'lose-request').map((event) => ({
+    ...event,
+    value: { ...(event.value as object), planned: { request: 'COMMIT' }, evidence },
+  }))
+  for (const text of told(historyOf(...lost, ...operation(11.7, 11.71, 'read', []))))
+    expect(text).toContain('ended at 4.0 s (lost the request "COMMIT")')
+})
+
 test('faults are not mentioned if the proof has no operations or the history records no faults', () => {
   const adds = operation(1, 2, 'add', 7)
   for (const text of [...told(historyOf(...adds), []), ...told(History.from(adds))])

@@ -23,7 +23,8 @@ export const describeProofContext = (
   const before =
     lastBefore === undefined
       ? ''
-      : `; the last one before, ${lastBefore.name} on ${lastBefore.targets}, ended at ${formatSeconds(lastBefore.toNs, 1)} s`
+      : `; the last one before, ${lastBefore.name} on ${lastBefore.targets}, ended at ${formatSeconds(lastBefore.toNs, 1)} s` +
+        (lastBefore.isAtRequest ? ` (${lastBefore.evidence})` : '')
   const isQuiet = active.length === 0 && (total > 0 || anomaly.time !== undefined) && isRecorded
   return {
     heading: `faults ${span}`,

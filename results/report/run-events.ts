@@ -32,6 +32,8 @@ export interface RunEvents {
   readonly skipped: readonly { readonly name: string; readonly reason: string }[]
   /** The nodes that claimed leadership, as a step function of time. Empty if the system does not report its leader. */
   readonly leaders: readonly { readonly timeNs: number; readonly leaders: readonly string[] }[]
+  /** Whether schism has inferred these leaders from the traffic. */
+  readonly isLeaderInferred: boolean
   readonly leaderChanges: readonly LeaderChange[]
   readonly phases: readonly { readonly timeNs: number; readonly phase: string }[]
   /** The time from healing the last fault until the whole cluster served requests again. */
@@ -66,6 +68,7 @@ export const readRunEvents = (history: History): RunEvents => {
     faults,
     skipped,
     leaders,
+    isLeaderInferred: seen.some((one) => one.kind === 'primaries' && one.isInferred === true),
     leaderChanges: leaderChanges(leaders, faults),
     phases: seen.flatMap((one) =>
       one.kind === 'phase'
@@ -82,8 +85,14 @@ export const readRunEvents = (history: History): RunEvents => {
 }
 
 /** Formats the number of leader changes: `2 leader changes`, or `leader changes unknown`. */
-export const countLeaderChanges = ({ leaders, leaderChanges }: RunEvents): string =>
-  leaders.length > 0 ? pluralize(leaderChanges.length, 'leader change') : 'leader changes unknown'
+export const countLeaderChanges = ({
+  leaders,
+  leaderChanges,
+  isLeaderInferred,
+}: RunEvents): string =>
+  leaders.length > 0
+    ? `${pluralize(leaderChanges.length, 'leader change')}${isLeaderInferred ? ' (inferred from the traffic)' : ''}`
+    : 'leader changes unknown'
 
 /** Returns a sentence such as `leader changed r1 → r3 at 14.2 s, during partition #1 (r1)`. */
 export const describeLeaderChange = ({ timeNs, from, to, during }: LeaderChange): string =>
@@ -115,6 +124,8 @@ const faultView = (episode: Episode, endNs: number) => {
     targets: nodes.join(', ') || 'no node',
     /** The fault as planned, before roles were resolved to nodes: `isolate primary`. */
     planned: describePlan(episode.planned),
+    /** Whether it acts at one request. Only its evidence names that. */
+    isAtRequest: Object(episode.planned).request !== undefined,
     installed: installedAt !== undefined,
     /** Whether evidence shows that the fault took effect. */
     shown: installedAt !== undefined && episode.evidence?.held === true,
