@@ -15,6 +15,8 @@ export interface BackendTraits {
   readonly isInMemory?: true
   /** Whether a replay can stop at an instant, branch from it, and trace system calls. */
   readonly isInspectable?: true
+  /** Whether schism carries the traffic between real processes, and so can infer their leader. */
+  readonly carriesTraffic?: true
   /** Whether it can run servers from their container images. */
   readonly runsImages?: true
   /** Whether the nodes are containers. A fault then takes a moment to act, and the nodes can outlive the run. */
@@ -32,9 +34,15 @@ export const backendTraits: Readonly<Record<BackendName, BackendTraits>> = {
     label: 'processes on virtual time',
     isDeterministic: true,
     isInspectable: true,
+    carriesTraffic: true,
     runsImages: true,
   },
-  programs: { label: 'programs', isDeterministic: false, runsOnlyPrograms: true },
+  programs: {
+    label: 'programs',
+    isDeterministic: false,
+    runsOnlyPrograms: true,
+    carriesTraffic: true,
+  },
   hosts: { label: 'tests of hosts', isDeterministic: false, isExternal: true },
 }
 

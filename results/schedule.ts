@@ -138,6 +138,8 @@ export const schedule = z.strictObject({
   quiet: z.array(quietWindow).exactOptional(),
   /** In a simulation, latencies and timeouts depend on the seed and the time, not on earlier events. The minimizer sets this. */
   randomness: z.literal('by-time').exactOptional(),
+  /** Clients call at the full rate only around faults and after a change of leader, and are nearly idle in between. */
+  load: z.literal('bursts').exactOptional(),
   episodes: z.array(plannedEpisode),
   /** Explicit client calls, which replace those that the workload would generate. */
   calls: z.array(plannedCall).exactOptional(),
@@ -199,24 +201,48 @@ export const executedSchedule = z.object({
   system: z.string(),
   seed: z.number().int(),
   timeLimitS: z.number(),
+  load: schedule.shape.load,
   executed: z.array(executedEpisode),
 })
 export type ExecutedSchedule = z.infer<typeof executedSchedule>
+
+/** An aimed episode keeps its planned times, but the one before it may have ended late. Episodes of one fault cannot overlap. */
+export const fitAimedEpisodes = (episodes: readonly PlannedEpisode[]): PlannedEpisode[] =>
+  episodes.flatMap((episode) => {
+    const { at = 0, for: length, aim, fault } = episode
+    if (aim === undefined) return episode
+    const ends = episodes.flatMap((other) =>
+      other.fault === fault && other.aim === undefined && other.at! < at + length
+        ? other.at! + other.for
+        : [],
+    )
+    const start = Math.max(at, ...ends)
+    if (start === at) return episode
+    return start < at + length ? { ...episode, at: start, for: at + length - start } : []
+  })
 
 /**
  * A schedule that replays the executed one with its actual times and nodes. Episodes that had no effect are omitted.
  * Aimed episodes stay as they were planned, because a rounded time would miss the event.
  */
-export const toReplaySchedule = ({ system, timeLimitS, executed }: ExecutedSchedule): Schedule => ({
+export const toReplaySchedule = ({
   system,
-  episodes: executed.flatMap((episode) => {
-    if ('skipped' in episode || !episode.evidence.held) return []
-    const { at, fault, plan, planned } = episode
-    if (planned.aim !== undefined) return [planned]
-    // A fault that lasted to the end of the main phase was healed slightly later, so clamp its length.
-    const length = Math.min(episode.for, Math.round(100 * (timeLimitS - at)) / 100)
-    const name = planned.name === undefined ? {} : { name: planned.name }
-    const idle = planned.idleClients === undefined ? {} : { idleClients: planned.idleClients }
-    return length > 0 ? [{ ...name, at, for: length, fault, plan, ...idle }] : []
-  }),
+  timeLimitS,
+  load,
+  executed,
+}: ExecutedSchedule): Schedule => ({
+  system,
+  ...(load && { load }),
+  episodes: fitAimedEpisodes(
+    executed.flatMap((episode) => {
+      if ('skipped' in episode || !episode.evidence.held) return []
+      const { at, fault, plan, planned } = episode
+      if (planned.aim !== undefined) return [planned]
+      // A fault that lasted to the end of the main phase was healed slightly later, so clamp its length.
+      const length = Math.min(episode.for, Math.round(100 * (timeLimitS - at)) / 100)
+      const name = planned.name === undefined ? {} : { name: planned.name }
+      const idle = planned.idleClients === undefined ? {} : { idleClients: planned.idleClients }
+      return length > 0 ? [{ ...name, at, for: length, fault, plan, ...idle }] : []
+    }),
+  ),
 })

@@ -7,6 +7,7 @@ import type { Observation } from '../../checkers/shared/fault-events.ts'
 import { type Clock, realClock, wallTime } from '../base/clock.ts'
 import { EnvironmentError } from '../base/errors.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
+import type { Link } from '../plugin/capabilities/traffic.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import type { OptionValues } from '../plugin/options.ts'
@@ -94,6 +95,13 @@ export interface ContactMonitor {
   confirm(): Promise<void>
 }
 
+export interface LinkUse {
+  /** The messages or packets that were sent while the link was open. */
+  readonly messages: number
+  /** Those of them that came from a timer, like heartbeats: their sender had not just received something. */
+  readonly unprompted: number
+}
+
 export interface RunningCluster extends Cluster {
   /** Whether a program has written the `antithesis_setup` record, even one that has ended since. */
   isSetUp?(): Promise<boolean>
@@ -118,6 +126,8 @@ export interface RunningCluster extends Cluster {
   readLoad?(): Promise<number>
   /** Counts the messages sent so far. Absent unless schism itself delivers them. */
   countMessages?(): Observation
+  /** What one node has sent to another so far. Absent unless schism itself carries the traffic. */
+  readLink?(link: Link): Promise<LinkUse>
   /** Adds observations to the history that are only available at the end of the run. */
   finish?(observe: (observation: Observation) => void): Promise<void>
   /** Writes `<node>.log` for each node into the folder: all output, with timestamps, across restarts. */

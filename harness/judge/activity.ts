@@ -33,8 +33,9 @@ export interface Activity {
   readonly faults: Readonly<Record<string, number>>
   /** Pair of faults, such as `kill+slow` → how often one took effect while the other was active. */
   readonly together: Readonly<Record<string, number>>
-  /** Absent if the system does not report its leader. */
+  /** Absent if the leader is unknown. */
   readonly leaderChanges?: number
+  readonly isLeaderInferred?: true
   /** The distinct combinations of active faults and message types (see `situations.ts`). */
   readonly situations: readonly string[]
   /** The assertions that the run was expected to reach. Absent if the system reported none. */
@@ -65,12 +66,13 @@ export const measureActivity = (
     backendTraits[run.backend].hasContainers ? 'all' : 'unfired',
   )
   const noticed = installed.filter(({ episode }) => !unnoticed.has(episode))
-  const { leaders, leaderChanges } = readRunEvents(history)
+  const { leaders, leaderChanges, isLeaderInferred } = readRunEvents(history)
   return {
     operations: [...history.operations()].length,
     faults: Object.fromEntries(tally(noticed.map(({ fault }) => fault))),
     together: Object.fromEntries(tally(listOverlaps(installed))),
     ...(leaders.length > 0 && { leaderChanges: leaderChanges.length }),
+    ...(isLeaderInferred && { isLeaderInferred }),
     situations,
     ...(assertions.length > 0 && { assertions }),
     calls: verdict.valid === false ? listCalls(run, history) : [],

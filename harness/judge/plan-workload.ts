@@ -94,7 +94,8 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
     latencyMs: parseLatencyGoals(expectLatency ?? '') ?? {},
     messagesPerOp,
     availability,
-    requested: isProgram ? describeRequested(run) : undefined,
+    // Bursts make fewer calls than the rate says, and the host is not to blame for that.
+    requested: isProgram && run.schedule.load === undefined ? describeRequested(run) : undefined,
   }
   const isMeasured = isProgram || (expectLatency ?? messagesPerOp ?? availability) !== undefined
   const performance = isMeasured

@@ -9,6 +9,8 @@ export interface Topology {
   readonly dependencies?: readonly Dependency[]
   /** Whether the system reports its leader: enables the target `primary`. */
   readonly hasPrimaries: boolean
+  /** Set if the system does not, but schism can infer its leader from the traffic. A plan may then name `primary` too. */
+  readonly canInferLeader?: true
   /** Whether nodes can be added and removed at run time: enables `shrink`, `grow`, `replace`. */
   readonly hasMembership?: boolean
   /** The upgrade path, and the versions that the nodes start with. Absent if the version cannot change. */

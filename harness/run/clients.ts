@@ -10,10 +10,12 @@ import { random } from '../base/random.ts'
 import type { Recorder } from '../base/recorder.ts'
 import type { Generator } from '../plugin/generator.ts'
 import type { Plan } from '../plugin/workload.ts'
+import { Bursts } from './bursts.ts'
 import { script, stream } from './generators/index.ts'
 import { staggerInBursts } from './generators/limits.ts'
 import type { Interpreter, InterpreterOptions } from './interpreter.ts'
 import type { Injector } from './schedule/injector.ts'
+import type { Triggers } from './schedule/triggers.ts'
 
 export interface ClientsContext {
   readonly run: RunRecord
@@ -21,6 +23,7 @@ export interface ClientsContext {
   readonly clock: Clock
   readonly interpreter: Interpreter<Call>
   readonly injector: Injector
+  readonly triggers: Triggers
   /** Ends the main phase early. */
   readonly signal: AbortSignal
 }
@@ -55,33 +58,60 @@ const runWorkload = async (context: ClientsContext): Promise<Generator> => {
   const until = clock.now() + seconds(run.timeLimitS)
   const chance = stream(random(run.seed).fork('rate').seed)
   const paced = staggerInBursts(seconds(1 / run.rate), chance, plan.generator)
-  const hasIdleClients = run.schedule.episodes.some(({ idleClients }) => idleClients !== undefined)
-  const serving = run.members.filter(({ serves }) => serves)
-  const idleUntil = (thread: number): number => {
-    const node = serving[placeClient(thread, run.placement, serving.length)]!
-    // The final phase goes on with this generator, and needs all clients.
-    return signal.aborted ? 0 : (injector.idleUntil.get(node.name) ?? 0)
-  }
-  const generator = hasIdleClients ? withIdleThreads(paced, idleUntil) : paced
+  const gate = createGate(context)
+  const generator = gate ? withIdleThreads(paced, gate) : paced
   const rest = await interpreter.run(generator, signal, { until })
   // Keep the clients running for late fault episodes, unless the workload ran out of calls before the time limit.
   const late = clock.now() >= until ? injector.findLateEpisodes(signal) : undefined
   return late === undefined ? rest : interpreter.run(rest, late)
 }
 
-/** Hides each thread from the generator until the time `idleUntil(thread)`, ns. */
-const withIdleThreads = (inner: Generator, idleUntil: (thread: number) => number): Generator => ({
+interface Gate {
+  /** The time from which a thread may call, ns. */
+  idleUntil(thread: number, now: number): number
+  noteCall(time: number): void
+}
+
+/** Combines the idle clients of episodes with the bursts of the schedule. Undefined if the run has neither. */
+const createGate = (context: ClientsContext): Gate | undefined => {
+  const { run, clock, interpreter, injector, triggers, signal } = context
+  const { episodes, load } = run.schedule
+  const serving = run.members.filter(({ serves }) => serves)
+  const bursts = load === 'bursts' ? new Bursts(episodes, clock.now(), serving.length) : undefined
+  if (!bursts && episodes.every(({ idleClients }) => idleClients === undefined)) return undefined
+  if (bursts)
+    triggers.followLeaderChanges(() => {
+      bursts.noteLeaderChange(clock.now())
+      interpreter.wake()
+    })
+  return {
+    idleUntil: (thread, now) => {
+      // The final phase goes on with this generator, and needs all clients.
+      if (signal.aborted) return 0
+      const node = serving[placeClient(thread, run.placement, serving.length)]!
+      return Math.max(injector.idleUntil.get(node.name) ?? 0, bursts?.findOpening(thread, now) ?? 0)
+    },
+    noteCall: (time) => bursts?.noteCall(time),
+  }
+}
+
+/** Hides each thread from the generator while the gate keeps it idle. */
+const withIdleThreads = (inner: Generator, gate: Gate): Generator => ({
   step(context) {
-    const free = context.free.filter((thread) => idleUntil(thread) <= context.time)
+    const times = context.free.map((thread) => gate.idleUntil(thread, context.time))
+    const free = context.free.filter((_, nth) => times[nth]! <= context.time)
     const step = inner.step({ ...context, free })
     if (step.kind === 'done') return step
-    const until = Math.min(...context.free.map(idleUntil).filter((time) => time > context.time))
-    const next = withIdleThreads(step.next, idleUntil)
+    const until = Math.min(...times.filter((time) => time > context.time))
+    const next = withIdleThreads(step.next, gate)
     if (step.kind === 'pending')
       return { ...step, until: Math.min(until, step.until ?? until), next }
     return step.at <= until ? { ...step, next } : { kind: 'pending', until, next: this }
   },
-  update: (context, event) => withIdleThreads(inner.update(context, event), idleUntil),
+  update(context, event) {
+    if (event.type === 'invoke') gate.noteCall(context.time)
+    return withIdleThreads(inner.update(context, event), gate)
+  },
 })
 
 const runScript = async (context: ClientsContext, calls: readonly PlannedCall[]): Promise<void> => {

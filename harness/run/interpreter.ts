@@ -189,7 +189,8 @@ export class Interpreter<C extends Call> {
     })
   }
 
-  private readonly wake = (): void => {
+  /** Asks the generator again now. */
+  readonly wake = (): void => {
     const { resume } = this
     this.resume = undefined
     this.wakeAt = Number.POSITIVE_INFINITY

@@ -37,7 +37,7 @@ import { generateSchedule } from './schedule/generate.ts'
 import { readSchedule } from './schedule/read.ts'
 import { applyShortForm, toFaultName } from './schedule/short-form.ts'
 import { expandTemplate } from './schedule/template.ts'
-import { buildTopology } from './schedule/topology.ts'
+import { buildRunTopology } from './schedule/topology.ts'
 import { hideOptions } from './secret-options.ts'
 
 /** Time limit for progress in simulations, ms, if the system claims none. A system that takes longer is stuck. */
@@ -86,7 +86,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   )
   const members = system.members(nodes)
   const servingHelpers = system.helpers?.filter(({ serves }) => serves) ?? []
-  const topology = buildTopology(system, nodes, request.systemVersion)
+  const topology = buildRunTopology(system, { ...request, nodes, backend })
   const schedule = makeSchedule(request, catalog, topology)
   // Calls are validated only for built-in workloads. A user's workload may use other values with the same data type.
   if (workload.origin === undefined)

@@ -1,21 +1,33 @@
 /** Watches the leaders, the clocks and the logs of a cluster during a run. */
 
 import type { RunRecord } from '../../results/run.ts'
-import { waitsFor } from '../backends/needs.ts'
-import { type Clock, milliseconds, sleep } from '../base/clock.ts'
+import type { RunningCluster } from '../backends/cluster.ts'
+import { listRequiredAbilities, waitsFor } from '../backends/needs.ts'
+import { type Clock, milliseconds, seconds, sleep } from '../base/clock.ts'
+import { succeeds } from '../base/promises.ts'
 import type { Recorder } from '../base/recorder.ts'
 import type { ClockReading } from '../plugin/capabilities/clocks.ts'
 import type { Cluster } from '../plugin/cluster.ts'
+import type { Fault } from '../plugin/fault.ts'
+import type { System } from '../plugin/system.ts'
+import { LeaderInference } from './leader-inference.ts'
+import { aimsAtLeader } from './schedule/targets.ts'
+import { listReplicas } from './schedule/topology.ts'
 import type { Triggers } from './schedule/triggers.ts'
 
 /** Interval for asking the system for its leader; ms. */
 const LEADERS_MS = 250
 
+/** Interval for reading the traffic between the nodes; ms. */
+const TRAFFIC_MS = 50
+/** A fault waits for a first leader until this long after the start of the run, and for at most this share of the run. */
+const FIRST_LEADER = { seconds: 6, share: 1 / 3 }
+
 /** Interval for reading the nodes' clocks in a run that skews them; ms. */
 const CLOCKS_MS = 1000
 
 export interface WatchContext {
-  readonly cluster: Cluster
+  readonly cluster: RunningCluster
   readonly clock: Clock
   readonly recorder: Recorder
   /** Ends the watching. */
@@ -38,8 +50,36 @@ export const followNodes = async (
   }
 }
 
+/**
+ * Watches what a run needs. If the system does not report its leader and the schedule aims at it, `primaries` is inferred.
+ * `watched` resolves once the signal has ended all watching.
+ */
+export const watchCluster = (
+  context: WatchContext,
+  {
+    schedule,
+    timeLimitS,
+    faults,
+    system,
+  }: Pick<RunRecord, 'schedule' | 'timeLimitS'> & {
+    faults: ReadonlyMap<string, Fault>
+    system: System
+  },
+) => {
+  const { cluster } = context
+  const needs = Object.values(listRequiredAbilities(schedule, faults)).flat()
+  const mustInfer = system.primaries === undefined && cluster.readLink && aimsAtLeader(schedule)
+  const inferred = mustInfer ? inferLeaders(context, timeLimitS) : undefined
+  const watched = Promise.all([
+    inferred?.watched,
+    system.primaries && watchLeaders(context),
+    cluster.clocks && needs.includes('clock') && watchClocks(context),
+  ])
+  return { watched, primaries: inferred?.primaries ?? (() => cluster.primaries()) }
+}
+
 /** Records every change of leader. */
-export const watchLeaders = async (context: WatchContext): Promise<void> => {
+const watchLeaders = async (context: WatchContext): Promise<void> => {
   const { cluster, clock, recorder, signal } = context
   let known = ''
   while (!signal.aborted) {
@@ -51,8 +91,39 @@ export const watchLeaders = async (context: WatchContext): Promise<void> => {
   }
 }
 
+/** Records every change of the inferred leader. Returns the promise of that work, and a replacement for `Cluster.primaries`. */
+const inferLeaders = (context: WatchContext, timeLimitS: number) => {
+  const { cluster, clock, recorder, signal } = context
+  const inference = new LeaderInference(listReplicas(cluster.nodes))
+  const watch = async (): Promise<void> => {
+    while (!signal.aborted) {
+      const known = inference.leader
+      inference.update(
+        await Promise.all(inference.links.map((link) => cluster.readLink!(link))),
+        TRAFFIC_MS,
+      )
+      const { leader = known } = inference
+      if (leader !== known && !signal.aborted)
+        recorder.recordObservation({ kind: 'primaries', primaries: [leader!], isInferred: true })
+      await sleep(clock, milliseconds(TRAFFIC_MS), signal)
+    }
+  }
+  const patientUntil =
+    clock.now() + seconds(Math.min(FIRST_LEADER.seconds, FIRST_LEADER.share * timeLimitS))
+  const primaries = async (): Promise<readonly string[]> => {
+    const { leader, busiest } = inference
+    if (leader !== undefined) return [leader]
+    if (clock.now() < patientUntil) return []
+    const message = `the traffic shows no leader, so the busiest node, ${busiest}, stands in for it`
+    recorder.recordObservation({ kind: 'warning', message })
+    return [busiest]
+  }
+  // The watch fails only if the cluster does, which the run notices by itself.
+  return { watched: succeeds(watch()), primaries }
+}
+
 /** Records the nodes' clock offsets. */
-export const watchClocks = async (context: WatchContext): Promise<void> => {
+const watchClocks = async (context: WatchContext): Promise<void> => {
   const { cluster, clock, recorder, signal } = context
   const names = cluster.nodes.map(({ name }) => name)
   while (!signal.aborted) {

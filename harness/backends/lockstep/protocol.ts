@@ -100,6 +100,7 @@ export const QUESTIONS = {
   read_pauses: [NODE, { probes: 'integer', count: 'integer', log: 'bytes' }],
   read_clock: [NODE, { offset: 'integer' }],
   read_link: [LINK, { isCut: 'flag', dropped: 'integer', held: 'integer' }],
+  count_messages: [LINK, { messages: 'integer', unprompted: 'integer' }],
   echo: [LINK, { roundTrip: 'integer', answers: 'integer' }],
   count_packets: [
     { ...LINK, kind: 'integer' },
@@ -156,7 +157,20 @@ export interface Message {
   readonly values: Values<Fields>
 }
 
-export const isQuestion = (name: string): name is Question => name in QUESTIONS
+/** A run has a dozen messages for each operation, so their fields are listed only once. */
+const listFields = (simple: Record<string, Fields>, side: 0 | 1) =>
+  new Map([
+    ...Object.entries(simple).map(([name, fields]) => [name, Object.entries(fields)] as const),
+    ...Object.entries(QUESTIONS).map(
+      ([name, sides]) => [name, Object.entries<Fields[string]>(sides[side])] as const,
+    ),
+  ])
+const SENT_FIELDS = listFields(COMMANDS, 0)
+const RECEIVED_FIELDS = listFields(EVENTS, 1)
+const QUESTION_NAMES: ReadonlySet<string> = new Set(Object.keys(QUESTIONS))
+const NEWLINE = 10
+
+export const isQuestion = (name: string): name is Question => QUESTION_NAMES.has(name)
 
 const toBytes = (value: string | readonly string[] | Buffer): Buffer => {
   if (Buffer.isBuffer(value)) return value
@@ -165,16 +179,16 @@ const toBytes = (value: string | readonly string[] | Buffer): Buffer => {
 
 export const encodeMessage = (name: Command | Question, values: Values<Fields>): Buffer[] => {
   const contents: Buffer[] = []
-  const integers = Object.keys(isQuestion(name) ? QUESTIONS[name][0] : COMMANDS[name]).map(
-    (field) => {
-      const value = values[field]!
-      if (typeof value === 'number' || typeof value === 'boolean') return Number(value)
-      const bytes = toBytes(value)
-      contents.push(bytes)
-      return bytes.length
-    },
-  )
-  return [Buffer.from(`${[name, ...integers].join(' ')}\n`), ...contents]
+  let line: string = name
+  for (const [field] of SENT_FIELDS.get(name)!) {
+    const value = values[field]!
+    if (typeof value === 'number' || typeof value === 'boolean') line += ` ${Number(value)}`
+    else {
+      contents.push(toBytes(value))
+      line += ` ${contents.at(-1)!.length}`
+    }
+  }
+  return [Buffer.from(`${line}\n`, 'latin1'), ...contents]
 }
 
 /** Splits the supervisor's output into messages. */
@@ -191,7 +205,7 @@ export class MessageReader {
     // Joining the pieces of a long message each time would take quadratic time.
     if (this.missing > 0) return
     let rest = this.received.length > 1 ? Buffer.concat(this.received) : bytes
-    while (rest.includes('\n')) {
+    while (rest.includes(NEWLINE)) {
       const { message, size } = decodeMessage(rest)
       this.missing = size - rest.length
       if (this.missing > 0) break
@@ -204,21 +218,19 @@ export class MessageReader {
 
 /** Decodes the first message. It is incomplete if `size` exceeds the length of `bytes`. */
 const decodeMessage = (bytes: Buffer): { message: Message; size: number } => {
-  const lineEnd = bytes.indexOf('\n')
-  const [name, time, ...integers] = bytes.toString('latin1', 0, lineEnd).split(' ') as [
-    Message['name'],
-    ...string[],
-  ]
-  const fields: Fields = isQuestion(name) ? QUESTIONS[name][1] : EVENTS[name]
+  const lineEnd = bytes.indexOf(NEWLINE)
+  const words = bytes.toString('latin1', 0, lineEnd).split(' ')
+  const name = words[0] as Message['name']
   const values: Record<string, Values<Fields>[string]> = {}
   let size = lineEnd + 1
-  for (const [index, [field, type]] of Object.entries(fields).entries()) {
-    const integer = Number(integers[index])
+  let index = 2
+  for (const [field, type] of RECEIVED_FIELDS.get(name)!) {
+    const integer = Number(words[index++])
     if (type === 'text' || type === 'bytes') {
       const content = bytes.subarray(size, size + integer)
       values[field] = type === 'text' ? content.toString() : content
       size += integer
     } else values[field] = type === 'flag' ? integer !== 0 : integer
   }
-  return { message: { name, time: Number(time), values }, size }
+  return { message: { name, time: Number(words[1]), values }, size }
 }

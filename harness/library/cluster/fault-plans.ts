@@ -150,6 +150,7 @@ export interface FaultPlans {
     readonly request?: string
     readonly nth?: number
     readonly victim: 'sender' | 'receiver'
+    readonly heldMs?: number
   }
   /** Kills processes (SIGKILL) and restarts them with their data. */
   readonly kill: {

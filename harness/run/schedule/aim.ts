@@ -5,6 +5,9 @@ import type { FiredTrigger } from '../../../results/schedule.ts'
 export const EVENT_NODE = '$node'
 export const EVENT_PEER = '$peer'
 
+/** The targets of the fault that was injected last. */
+export const LAST_TARGETS = '$last'
+
 export const mentions = (plan: Json, placeholder: string): boolean =>
   JSON.stringify(plan).includes(JSON.stringify(placeholder))
 
@@ -21,5 +24,8 @@ export const fillEventNodes = (plan: Json, event: Pick<FiredTrigger, 'node' | 'p
     Object.entries(plan).map(([field, value]) => [field, fill(field, value)]),
   )
 }
+
+export const fillLastTargets = (plan: Json, targets: readonly string[]): Json =>
+  JSON.parse(JSON.stringify(plan), (_, value) => (value === LAST_TARGETS ? targets : value))
 
 const isPlaceholder = (value: Json): boolean => value === EVENT_NODE || value === EVENT_PEER

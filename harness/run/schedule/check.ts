@@ -9,7 +9,14 @@ import { findPatternProblem } from '../../base/patterns.ts'
 import { suggestion } from '../../base/suggestion.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
-import { EVENT_NODE, EVENT_PEER, fillEventNodes, mentions } from './aim.ts'
+import {
+  EVENT_NODE,
+  EVENT_PEER,
+  fillEventNodes,
+  fillLastTargets,
+  LAST_TARGETS,
+  mentions,
+} from './aim.ts'
 import { belongsTo, describeUnknownTarget } from './targets.ts'
 import {
   earliestStarts,
@@ -48,7 +55,7 @@ export const checkSchedule = (
   return { ...schedule, episodes }
 }
 
-/** Like `checkPlan`. A plan that targets the nodes of its event is checked with example nodes, and keeps its placeholders. */
+/** Like `checkPlan`. A plan with placeholders, such as `$node`, is checked with example nodes, and keeps them. */
 const checkEpisodePlan = (
   where: string,
   episode: PlannedEpisode,
@@ -56,15 +63,19 @@ const checkEpisodePlan = (
 ): PlannedEpisode['plan'] => {
   const { plan, aim } = episode
   const used = [EVENT_NODE, EVENT_PEER].filter((placeholder) => mentions(plan, placeholder))
-  if (used.length === 0) return checkPlan(where, episode, context)
+  if (used.length === 0 && !mentions(plan, LAST_TARGETS)) return checkPlan(where, episode, context)
   const on = aim !== undefined && 'on' in aim ? aim.on : ''
   const kinds = ['send', 'receive', ...(used.includes(EVENT_PEER) ? [] : ['log', 'leader-change'])]
-  if (!kinds.includes(on))
+  if (used.length > 0 && !kinds.includes(on))
     throw new UsageError(
       `${where}.plan: found ${used.at(-1)}: expected an "aim" on ${kinds.join(' or ')}`,
     )
   const [node = '', peer = node] = context.topology.members.map(({ name }) => name)
-  checkPlan(where, { ...episode, plan: fillEventNodes(plan, { node, peer }) }, context)
+  checkPlan(
+    where,
+    { ...episode, plan: fillEventNodes(fillLastTargets(plan, [node]), { node, peer }) },
+    context,
+  )
   return plan
 }
 
@@ -103,7 +114,7 @@ const checkTrigger = (
     if ((trigger[field] ?? 0) > timeLimitS)
       refuse(`.${field}: ${trigger[field]} s is after the time limit of ${timeLimitS} s`)
   if (!('on' in trigger)) return
-  if (trigger.on === 'leader-change' && !topology.hasPrimaries)
+  if (trigger.on === 'leader-change' && !topology.hasPrimaries && !topology.canInferLeader)
     refuse('.on: this system does not report its leader, so `leader-change` cannot be a trigger')
   if (trigger.on === 'log') {
     const problem = findPatternProblem(trigger.pattern)

@@ -16,7 +16,7 @@ import type { Recorder } from '../../base/recorder.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import type { Fault, Injection } from '../../plugin/fault.ts'
 import type { Random } from '../../plugin/random.ts'
-import { fillEventNodes } from './aim.ts'
+import { fillEventNodes, fillLastTargets, LAST_TARGETS, mentions } from './aim.ts'
 import { roundSeconds } from './times.ts'
 import { describeFiredTrigger } from './triggers.ts'
 
@@ -86,7 +86,9 @@ export class EpisodeRunner {
   private readonly results = new Map<number, ExecutedEpisode>()
   /** The active episodes. One of them may prevent another episode from healing. */
   private readonly active = new Set<number>()
-  private readonly begun = new Set<number>()
+  /** The plans of the episodes that have begun, without placeholders. */
+  private readonly plans = new Map<number, Json>()
+  private lastTargets: Promise<readonly string[]> = Promise.resolve([])
   private readonly start: number
 
   /** All times in the executed schedule count from the moment when this object is created. */
@@ -100,7 +102,7 @@ export class EpisodeRunner {
   }
 
   hasBegun(number: number): boolean {
-    return this.begun.has(number)
+    return this.plans.has(number)
   }
 
   isOver(number: number): boolean {
@@ -111,7 +113,11 @@ export class EpisodeRunner {
   async inject(number: number, event?: FiredTrigger): Promise<ActiveEpisode> {
     const { clock, recorder, random } = this.options
     const { fault: name, plan: planned, aim } = this.episode(number)
-    const plan = event === undefined ? planned : fillEventNodes(planned, event)
+    // The last fault may still wait for its leader.
+    const last = mentions(planned, LAST_TARGETS) ? await this.lastTargets : undefined
+    const placed = last ? fillLastTargets(planned, last) : planned
+    const plan = event === undefined ? placed : fillEventNodes(placed, event)
+    this.plans.set(number, plan)
     const fault = this.options.faults.get(name)!
     const cluster = { ...this.options.cluster, random: random.fork(`targets/${number}`) }
     recorder.recordFault(name, 'invoke', {
@@ -121,15 +127,21 @@ export class EpisodeRunner {
       ...defined({ harm: fault.harm }),
     })
     const startedAt = clock.now()
-    this.begun.add(number)
     this.active.add(number)
     let injection: Injection | undefined
     let installed: number | undefined
     let evidence: Evidence
     try {
+      if (last?.length === 0)
+        throw new Error(`no earlier fault has hit a node, so there is no ${LAST_TARGETS}`)
       const deadlineMs = fault.deadlineMs?.(cluster)
       const inject = () => fault.inject(cluster, plan)
-      const injected = await withFaultDeadline(clock, 'injection', inject, deadlineMs)
+      const injecting = withFaultDeadline(clock, 'injection', inject, deadlineMs)
+      this.lastTargets = injecting.then(
+        ({ targets }) => targets,
+        () => [],
+      )
+      const injected = await injecting
       injection = injected
       installed = clock.now()
       evidence = await this.pollEvidence(
@@ -280,7 +292,7 @@ export class EpisodeRunner {
       planned,
       at,
       for: roundSeconds(roundSeconds((begun - this.start) / 1e9) - at),
-      plan: resolvePlan(fillEventNodes(planned.plan, event ?? {}), injection, faults.get(fault)!),
+      plan: resolvePlan(this.plans.get(number)!, injection, faults.get(fault)!),
       ...defined({ event }),
       targets: [...targets],
       done,

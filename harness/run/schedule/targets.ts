@@ -6,6 +6,8 @@
 
 import { z } from 'zod'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
+import type { Schedule } from '../../../results/schedule.ts'
+import { waitsFor } from '../../backends/needs.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
@@ -15,7 +17,8 @@ import type { Topology } from '../../plugin/topology.ts'
 
 /** Target keywords and their meanings. */
 export const targetKeywords = {
-  primary: 'the node that reports itself as leader',
+  primary:
+    'the node that reports itself as leader; on virtual time and for programs, else the one that the traffic shows',
   leader: 'same as primary',
   followers: 'the nodes with the leader’s role that are not the leader',
   all: 'every node',
@@ -186,18 +189,27 @@ const rolesOf = (members: readonly Member[]): string =>
  */
 export const unknownTargets = (
   wanted: Targets,
-  { members, hasPrimaries }: Topology,
+  { members, hasPrimaries, canInferLeader }: Topology,
 ): readonly string[] => {
   if (typeof wanted === 'object' && !('role' in wanted))
     return expandNames(wanted, members).filter((name) => !members.some((one) => one.name === name))
   const word = typeof wanted === 'string' ? wanted : wanted.role
   if (members.some(({ role }) => role === word)) return []
-  if (needsLeader(word)) return hasPrimaries ? [] : [word]
+  if (needsLeader(word)) return hasPrimaries || canInferLeader ? [] : [word]
   if (members.some(({ service }) => service === word)) return []
   return typeof wanted === 'string' && Object.hasOwn(targetKeywords, word) ? [] : [word]
 }
 
 const needsLeader = (word: string): boolean => ['primary', 'leader', 'followers'].includes(word)
+
+const namesLeader = (plan: Json): boolean =>
+  typeof plan === 'object' && plan !== null
+    ? Object.values(plan).some(namesLeader)
+    : needsLeader(`${plan}`)
+
+/** Whether a schedule must know the leader. */
+export const aimsAtLeader = (schedule: Schedule): boolean =>
+  waitsFor(schedule, 'leader-change') || schedule.episodes.some(({ plan }) => namesLeader(plan))
 
 /** Error for an unknown target, in one line that lists the known ones. */
 export const describeUnknownTarget = (unknownName: string, topology: Topology): string => {

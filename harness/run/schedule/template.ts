@@ -46,13 +46,13 @@ const splitParameters = (text: string): OptionTexts => {
 const checkTopology = (
   name: string,
   { needs }: Template,
-  { members, hasPrimaries, hasMembership }: Topology,
+  { members, hasPrimaries, canInferLeader, hasMembership }: Topology,
 ): void => {
   if (members.length < (needs.nodes ?? 1))
     throw new UsageError(
       `--template ${name}: needs at least ${needs.nodes} nodes, but the cluster has ${members.length} (--nodes)`,
     )
-  if (needs.primaries === true && !hasPrimaries)
+  if (needs.primaries === true && !hasPrimaries && !canInferLeader)
     throw new UsageError(
       `--template ${name}: needs a leader, but this system does not report its leader`,
     )

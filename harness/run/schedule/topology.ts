@@ -1,8 +1,10 @@
 /** Describes a system's cluster to fault planners. */
 
+import { backendTraits } from '../../../results/backends.ts'
 import { defined } from '../../../results/defined.ts'
+import type { RunRecord } from '../../../results/run.ts'
 import { readVersions } from '../../backends/shared/versions.ts'
-import { JOB_ROLE } from '../../plugin/members.ts'
+import { JOB_ROLE, type Member } from '../../plugin/members.ts'
 import type { System } from '../../plugin/system.ts'
 import type { Topology } from '../../plugin/topology.ts'
 
@@ -22,3 +24,24 @@ export const buildTopology = (system: System, nodes: number, version?: string): 
     ...(upgrades === undefined ? {} : { versions: { steps: upgrades.steps, initial } }),
   }
 }
+
+/** The same for a run, whose backend may be able to infer the leader. */
+export const buildRunTopology = (
+  system: System,
+  {
+    nodes,
+    backend,
+    systemVersion,
+  }: Pick<RunRecord, 'nodes' | 'backend'> & { readonly systemVersion?: string | undefined },
+): Topology => {
+  const topology = buildTopology(system, nodes, systemVersion)
+  const canInfer =
+    backendTraits[backend].carriesTraffic && listReplicas(topology.members).length > 1
+  return canInfer && !topology.hasPrimaries ? { ...topology, canInferLeader: true } : topology
+}
+
+/** The nodes that probably replicate each other: those of the most common role. */
+export const listReplicas = (members: readonly Member[]): readonly string[] =>
+  members
+    .map(({ role }) => members.filter((other) => other.role === role).map(({ name }) => name))
+    .reduce((most, group) => (group.length > most.length ? group : most), [])

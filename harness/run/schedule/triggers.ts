@@ -65,6 +65,11 @@ export class Triggers {
     return hasFired
   }
 
+  /** Calls the listener at each change of leader from now on. */
+  followLeaderChanges(listener: () => void): void {
+    this.add({ leaderChange: listener })
+  }
+
   /** If a trigger names a message type that has not occurred, as with a typo, lists the types that have. */
   explainUnseenType(trigger: Trigger): string | undefined {
     const type = 'type' in trigger ? trigger.type : undefined

@@ -142,6 +142,7 @@ class ServerCluster {
       setUp: (request, signal) => clients.setUp(request, signal),
       network: links,
       traffic: links.traffic,
+      readLink: (link) => links.readUse(link),
       requests: new SupervisedRequests(this.lockstep, jails),
       processes: this.processes,
       ...this.faults,

@@ -9,6 +9,7 @@ import type {
   Shaping,
   Traffic,
 } from '../../../plugin/capabilities/traffic.ts'
+import type { LinkUse } from '../../cluster.ts'
 import type { Supervisor } from '../supervisor.ts'
 import { addressOf } from './jail.ts'
 
@@ -41,6 +42,10 @@ export class Links implements Network {
   async countDropped(): Promise<number> {
     const answers = await Promise.all(this.all.map((link) => this.read(link)))
     return answers.reduce((sum, { dropped }) => sum + dropped, 0)
+  }
+
+  readUse(link: Link): Promise<LinkUse> {
+    return this.supervisor.ask('count_messages', this.findEnds(link))
   }
 
   probe(): ReturnType<Network['probe']> {

@@ -34,7 +34,9 @@ while ready := select.select(sockets, [], [], 5)[0]:
         if data == b"watch": time.sleep(0.1); s.send(b"key changed")
 `
 
-type Injector = (cluster: ClusterWith<'requests' | 'reset'>) => Promise<undefined>
+type Injector = (
+  cluster: ClusterWith<'requests' | 'traffic'> & { readLink: Links['readUse'] },
+) => Promise<undefined>
 
 const talk = (client: string, trap?: Partial<RequestTrap> | Injector, isRecorded = true) =>
   withTwoNodes(async ({ supervisor, clock, names, run }) => {
@@ -52,10 +54,12 @@ const talk = (client: string, trap?: Partial<RequestTrap> | Injector, isRecorded
       part: 'request',
       action: 'lose',
     } as const
+    const links = new Links(supervisor, clock, names)
     const cluster = {
       nodes: names.map((name) => ({ name })),
       requests,
-      traffic: new Links(supervisor, clock, names).traffic,
+      traffic: links.traffic,
+      readLink: links.readUse.bind(links),
       uptimeMs: () => clock.now() / 1e6,
       sleep: (ms: number) => sleep(clock, seconds(ms / 1000)),
     }
@@ -152,6 +156,15 @@ test.for([
     await cluster.requests.release('kill-at-request')
   })
   expect([killed, receiver]).toEqual([[victim], arrived])
+})
+
+test('a link counts its messages, and tells those of a timer from answers', async () => {
+  const client = 's = connect()\nfor _ in range(3): time.sleep(0.1); ask(s, b"beat")'
+  await talk(client, async ({ sleep, readLink }) => {
+    await sleep(1000)
+    expect(await readLink({ from: 'a', to: 'b' })).toEqual({ messages: 3, unprompted: 3 })
+    expect(await readLink({ from: 'b', to: 'a' })).toEqual({ messages: 3, unprompted: 0 })
+  })
 })
 
 test('neither a recording nor a trap that waits in vain changes a run', async () => {

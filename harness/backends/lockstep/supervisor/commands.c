@@ -108,6 +108,12 @@ ANSWER(read_link) {
   out->held = link->held;
 }
 
+ANSWER(count_messages) {
+  const Link *link = find_link(in.from, in.to);
+  out->messages = link->messages;
+  out->unprompted = link->unprompted;
+}
+
 ANSWER(echo) { out->round_trip = measure_round_trip(in.from, in.to, &out->answers); }
 
 ANSWER(list_connections) { out->lines = list_connections(in.from, in.to, in.resets); }

@@ -62,6 +62,7 @@ static void deliver(const Node *receiver, Message message) {
     struct in_pktinfo route;
   } control = {{CMSG_LEN(sizeof control.route), IPPROTO_IP, IP_PKTINFO}, {ETHERNET_INDEX}};
   size_t control_size = is_for_many(message.to.host) ? sizeof control : 0;
+  note_receipt(receiver);
   choose_listener(receiver, message.to.port, message.from.port);
   sendmsg(receiver->jail->raw_socket,
           &(struct msghdr){&address, sizeof address, parts, 2, &control, control_size},
@@ -70,6 +71,7 @@ static void deliver(const Node *receiver, Message message) {
 
 static void enqueue(const Node *sender, const Node *receiver, Message message) {
   Link *link = find_link(sender, receiver);
+  count_message(sender, receiver);
   for (int copies = count_copies(link); copies > 0 && datagram_count < MAX_DATAGRAMS; copies--) {
     Datagram *datagram = resize(NULL, sizeof *datagram + message.size), **place = &datagrams;
     *datagram = (Datagram){NULL, receiver, link, now() + draw_latency(link), message};

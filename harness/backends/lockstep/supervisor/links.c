@@ -4,11 +4,25 @@
 /* As between the machines of one data center. */
 #define MIN_LATENCY (50 * MICROSECOND)
 #define MAX_LATENCY (250 * MICROSECOND)
+/* A message that follows a receipt sooner than this probably answers it. */
+#define PROMPT (5 * MILLISECOND)
 #define MILLION 1000000
 
 Link *find_link(const Node *from, const Node *to) {
   static Link links[MAX_NODES][MAX_NODES];
   return &links[from - nodes][to - nodes];
+}
+
+static long last_receipts[MAX_NODES];
+
+void note_receipt(const Node *node) { last_receipts[node - nodes] = now(); }
+
+/* Counts what a node sends over an open link. schism infers the leader from these counts. */
+void count_message(const Node *from, const Node *to) {
+  Link *link = find_link(from, to);
+  if (link->is_cut || link->is_held) return;
+  link->messages++;
+  link->unprompted += now() - last_receipts[from - nodes] > PROMPT;
 }
 
 static double draw_fraction(void) { return ((next_random(&schedule_random) >> 11) + 1) * 0x1p-53; }

@@ -108,6 +108,7 @@ static void add_data(Connection *connection, Stream *stream, const char *data, s
   bool is_from_opener = stream == connection->streams;
   const Node *to = connection->streams[is_from_opener].from.node;
   Fate fate = note_packet(&connection->dialogue, is_from_opener, stream->from.node, to, data, size);
+  count_message(stream->from.node, to);
   stream->was_reset = fate.is_lost;
   add_packet(stream, fate.is_lost ? RESET : DATA, data, size);
   stream->last->holder = fate.holder;
@@ -142,6 +143,7 @@ static void deliver_packet(Connection *connection, Stream *stream, Stream *rever
     stream->has_finished = true;
   } else {
     ssize_t size = send(socket, packet->data + packet->sent, packet->size - packet->sent, 0);
+    note_receipt(reverse->from.node);
     if (size > 0) packet->sent += size;
     if (size < 0 && errno != EAGAIN) reverse->has_failed = reverse->has_news = true;
     else reverse->is_full = packet->sent < packet->size;

@@ -58,10 +58,13 @@ typedef struct {
   bool is_cut, is_held;
   long delay, jitter;
   Distribution distribution;
-  long dropped, held; /* packets since it was last cut or held */
+  long dropped, held;        /* packets since it was last cut or held */
+  long messages, unprompted; /* see `count_message` */
   PacketFault faults[3];
 } Link;
 Link *find_link(const Node *from, const Node *to);
+void count_message(const Node *from, const Node *to);
+void note_receipt(const Node *node);
 long draw_latency(Link *link);
 bool admit_packet(Link *link);
 int count_copies(Link *link);

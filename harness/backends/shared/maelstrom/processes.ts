@@ -144,6 +144,7 @@ class ProcessCluster {
       awaitReady: (deadlineMs, signal) => this.awaitReady(deadlineMs, signal),
       watchNodes: (observe) => this.watchNodes(observe),
       readOutput: async (name) => this.nodes.get(name)!.output,
+      readLink: async (link) => router.links.read(link),
       countMessages: () => router.countMessages(),
       finish: (observe) => this.finish(observe),
       saveLogs: async (folder) => {

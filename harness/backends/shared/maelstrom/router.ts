@@ -14,6 +14,7 @@ import { SimClients } from '../simulated/clients.ts'
 import { SimNetwork } from '../simulated/network.ts'
 import type { ProgramHost } from './host.ts'
 import { LatenessMeter } from './lateness.ts'
+import { LinkCounter } from './link-counter.ts'
 import type { ProgramNode } from './node.ts'
 import type { ProgramOptions } from './options.ts'
 import { quoteOutput } from './output.ts'
@@ -33,6 +34,7 @@ export class Router {
   readonly log: MessageLog
   readonly lateness: LatenessMeter
   readonly watch: MessageWatch
+  readonly links = new LinkCounter()
   private readonly timers: Timers
   private readonly services: ReadonlyMap<string, Service>
   /** How many messages were sent, by source, destination and type. */
@@ -177,6 +179,7 @@ export class Router {
       return messageRandom
     }
     const now = this.timers.now()
+    if (this.nodes.has(src) && this.nodes.has(dest)) this.links.noteSending(message, now)
     if (!this.services.has(src) && !this.services.has(dest)) this.network.send(message)
     else
       this.timers.at(now + milliseconds(this.sampleLatencyMs(message)), () =>
@@ -197,7 +200,10 @@ export class Router {
     const loss = this.nodes.get(dest)?.receive(message)
     if (loss === undefined) this.log.addDelivered(message, sentAt)
     else this.log.addLost(message, loss)
-    if (loss === undefined && this.nodes.has(dest)) this.watch.report('receive', message, 0)
+    if (loss === undefined && this.nodes.has(dest)) {
+      this.links.noteReceipt(message, this.timers.now())
+      this.watch.report('receive', message, 0)
+    }
     const answer = this.services.get(dest)?.(message)
     if (answer === undefined && this.services.has(dest))
       this.unsupported ??= `${dest} ignored a message of ${src} with the unknown type ${quoteOutput(String(body.type))}`
