@@ -12,11 +12,15 @@ export const describeMinimizedRun = ({
   exactness,
   confirmation,
   savedTo,
+  mayHaveNeedlessFaults,
 }: MinimizedFinding): string =>
   [
     report.text,
     '',
     `minimized: ${describeSize(record.before)} -> ${describeSize(record.after)}`,
+    ...(mayHaveNeedlessFaults
+      ? ['it may have faults that it does not need: no exact run has tried it without each of them']
+      : []),
     ...(repeated ? [describeViolationShare(repeated, 'the minimized run showed the anomaly')] : []),
     ...(exactness ? [exactness.message] : []),
     ...Object.values(confirmation ?? {}).map(({ message }: Trial) => message),

@@ -18,7 +18,7 @@ export const minimizeWith = async (
   fake: FakeSystem,
 ) => {
   const executed: RunRecord[] = []
-  const smallest = await new Minimizer(found, strategy, {
+  const minimizer = new Minimizer(found, strategy, {
     system: fake.catalog.systems.get(found.run.system)!,
     now: () => executed.length,
     until: fake.maxRuns,
@@ -26,11 +26,12 @@ export const minimizeWith = async (
       isPossible: (run) => hasValidSchedule(run, fake.catalog),
       execute: async (runs, isEnough, onResult) => {
         for (const run of runs) {
-          onResult(run, await fake.show(run, executed.push(run)))
+          onResult(run, (await fake.show(run, executed.push(run))) ?? false)
           if (isEnough()) return
         }
       },
     },
-  }).run()
-  return { smallest, executed }
+  })
+  const smallest = await minimizer.run()
+  return { smallest, executed, needsAllFaults: minimizer.needsAllFaults }
 }

@@ -2,6 +2,7 @@
 
 import { listErrorReasons } from '../../../results/outcome.ts'
 import type { RunRecord } from '../../../results/run.ts'
+import type { ExecutedSchedule, PlannedEpisode } from '../../../results/schedule.ts'
 import { testsProgram } from '../../../results/user-system.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import type { Executor } from '../../executor/executor.ts'
@@ -54,14 +55,28 @@ const repeat = async (
   return { isShown: false, runs }
 }
 
+const listAsExecuted = ({ executed }: ExecutedSchedule): PlannedEpisode[] =>
+  executed.flatMap((one) =>
+    'skipped' in one || one.for <= 0
+      ? []
+      : { at: one.at, for: one.for, fault: one.fault, plan: one.plan },
+  )
+
 const tryInRealTime = async (
-  { run, anomaly }: Violation,
+  { run, anomaly, executed, result: { activity } }: Violation,
   runner: Runner,
   signal: AbortSignal,
 ): Promise<Trial> => {
   const isProgram = testsProgram(run)
   const place = isProgram ? 'in real time' : 'in containers'
-  const spec = { ...run, backend: isProgram ? 'programs' : 'docker' } as const
+  // In containers, schism cannot infer the leader. The faults hit the nodes that they have hit before, which may not lead this time.
+  const episodes =
+    !isProgram && activity?.isLeaderInferred ? listAsExecuted(executed) : run.schedule.episodes
+  const spec = {
+    ...run,
+    schedule: { ...run.schedule, episodes },
+    backend: isProgram ? 'programs' : 'docker',
+  } as const
   const result = await repeat(spec, { anomaly: anomaly.type, count: REAL_RUNS, runner, signal })
   if (typeof result === 'string') return { message: `not tried ${place}: ${result}` }
   const { isShown, runs } = result

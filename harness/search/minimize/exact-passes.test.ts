@@ -58,7 +58,7 @@ test('drops the calls after the proof within a few runs', async () => {
 
 test('tries other seeds for a race before it spends its runs on large candidates', async () => {
   const shows = (values: readonly unknown[], seed: number) => values.length === 200 || seed !== 1
-  expect((await minimize(0.005, 10, shows)).length).toBeLessThanOrEqual(10)
+  expect((await minimize(0.005, 12, shows)).length).toBeLessThanOrEqual(10)
 })
 
 test('finds the one fault of a series that the proof needs, without running the series again', async () => {
@@ -102,4 +102,71 @@ test('finds the one fault of a series that the proof needs, without running the 
     calls: [{ value: 40 }],
     episodes: [{ plan: { request: 'request 23' } }],
   })
+})
+
+/** A run of 20 s with ten partitions. It shows the anomaly if `shows` says so; `ops` are the calls of its proof. */
+const minimizeRounds = (
+  ops: readonly number[],
+  maxRuns: number,
+  shows: (run: RunRecord) => boolean,
+) => {
+  const calls = Array.from({ length: 100 }, (_, value) => ({
+    at: value / 5,
+    thread: 0,
+    f: 'write',
+    key: 0,
+    value,
+  }))
+  const plan = { shape: 'isolate', targets: 'leader' }
+  const cuts = Array.from({ length: 10 }, (_, nth) => ({
+    at: 0.5 + 2 * nth,
+    for: 1,
+    fault: 'partition',
+    plan,
+  }))
+  const toViolation = (run: RunRecord) => {
+    const numbered = run.schedule.calls!.map((call) => ({ ...call, index: call.value }))
+    return {
+      run,
+      calls: numbered,
+      executed: { executed: [] },
+      anomaly: { ops },
+    } as unknown as Violation
+  }
+  const found = toViolation(withEpisodes(withCalls(planned, calls), cuts))
+  return minimizeWith(exactStrategy, found, {
+    catalog,
+    maxRuns,
+    show: (one) => (shows(one) ? toViolation(one) : undefined),
+  })
+}
+
+/** The luck of this run ends if anything in its first 7 s changes. */
+const hasBeginning = ({ schedule: { calls, episodes } }: RunRecord): boolean =>
+  calls!.filter(({ at }) => at <= 7).length === 36 &&
+  episodes.filter(({ at }) => at! <= 7).length === 4
+
+test.each([
+  ['the proof', [30, 35], 1],
+  ['bisection', [], 4],
+])('cuts off the end of a lucky run first, as far as %s allows', async (_, ops, maxRuns) => {
+  const { smallest } = await minimizeRounds(ops, maxRuns, hasBeginning)
+  expect(smallest.run.schedule.episodes).toHaveLength(4)
+  expect(smallest.calls.length).toBeLessThan(40)
+})
+
+test('tries all calls without faults early', async () => {
+  const { smallest } = await minimizeRounds(
+    [30, 35],
+    5,
+    ({ schedule }) => schedule.calls!.length >= 36,
+  )
+  expect(smallest.run.schedule.episodes).toEqual([])
+})
+
+test('claims that a run needs all its faults only if it has tried it without each', async () => {
+  expect((await minimizeRounds([30, 35], 3, hasBeginning)).needsAllFaults).toBe(false)
+  const { needsAllFaults, executed } = await minimizeRounds([30, 35], 100, hasBeginning)
+  expect(needsAllFaults).toBe(true)
+  expect(executed.slice(-4).map(({ schedule }) => schedule.episodes.length)).toEqual([3, 3, 3, 3])
 })

@@ -7,6 +7,7 @@ import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedCall } from '../../../results/schedule.ts'
 import type { Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
 import {
+  cutEnd,
   findProofCalls,
   findSetupCalls,
   replaceTriggers,
@@ -47,10 +48,37 @@ const keepFirstOf = (
   return minimizer.keepFirst(distinct.values())
 }
 
+/** How often the search for the shortest beginning halves its interval. */
+const END_STEPS = 4
+
+/**
+ * Finds the shortest beginning of a run that shows the anomaly. This keeps a lucky run's luck, because nothing before the cut
+ * changes. All candidates continue from one snapshot. A crash or a final read does not say when the harm was done, so this bisects.
+ */
+const shortenEnd: MinimizerPass = async (minimizer) => {
+  const { run, calls } = minimizer.best
+  // The brief faults of a series wait for their requests, so their planned times say little.
+  if (run.schedule.episodes.filter(({ for: length }) => length > BRIEF_S).length <= MOST_EPISODES)
+    return
+  const tryEnd = (endS: number) => keepFirstOf(minimizer, [(found) => [cutEnd(found.run, endS)]], 0)
+  let tooEarly = findProofCalls(minimizer.best).at(-1)?.at
+  if (tooEarly !== undefined && (await tryEnd(tooEarly))) return
+  let enough = Math.max(calls.at(-1)?.at ?? 0, ...run.schedule.episodes.map(({ at = 0 }) => at))
+  tooEarly ??= 0
+  for (let step = 0; step < END_STEPS && enough - tooEarly > 1; step++) {
+    const middle: number = (tooEarly + enough) / 2
+    if (await tryEnd(middle)) enough = middle
+    else tooEarly = middle
+  }
+}
+
 const removeCallsAndFaults: MinimizerPass = async (minimizer) => {
   const steps = [
     keepOneBriefFault,
     keepProof(0),
+    withoutFaults,
+    keepKeysOfProof,
+    keepLastFaults,
     isolateRace,
     keepProof(TARGET_SIZE.operations),
     removeLaterCalls,
@@ -110,8 +138,27 @@ const shorten: MinimizerPass = async (minimizer) => {
   while (await keepFirstOf(minimizer, [shortenTimes], 0));
 }
 
+/** Tries the run without each of its faults, so that the finding can say whether it needs them all. */
+const tryEachFault: MinimizerPass = async (minimizer) => {
+  for (let isSmaller = true; isSmaller; ) {
+    minimizer.forgetFailures()
+    const before = minimizer.refutations
+    isSmaller = await keepFirstOf(minimizer, [removeOneEpisode], 0)
+    const { episodes, calls } = minimizer.best.run.schedule
+    // A run that has never shown the anomaly with listed calls may lose it for that reason alone.
+    minimizer.needsAllFaults =
+      !isSmaller && calls !== undefined && minimizer.refutations - before >= episodes.length
+  }
+}
+
 export const exactStrategy: MinimizerStrategy = {
-  passes: [(minimizer) => minimizer.withinShare(0.6, narrowFaults), removeCallsAndFaults, shorten],
+  passes: [
+    (minimizer) => minimizer.withinShare(0.6, narrowFaults),
+    shortenEnd,
+    (minimizer) => minimizer.withinShare(0.85, removeCallsAndFaults),
+    (minimizer) => minimizer.withinShare(0.5, shorten),
+    tryEachFault,
+  ],
   isRuledOut: (candidate, failed) => isPartOf(candidate, failed),
   isSmaller: (found, best) => sizeScore(found) < sizeScore(best),
 }
@@ -256,6 +303,30 @@ const withoutParts = <T>(list: readonly T[], maxParts: number): readonly (readon
       const size = Math.ceil(list.length / parts)
       return list.flatMap((_, at) => (at % size === 0 ? [list.toSpliced(at, size)] : []))
     })
+
+const withoutFaults: CandidateGenerator = ({ run }) =>
+  run.schedule.episodes.length > 0 ? [withEpisodes(run, [])] : []
+
+const keepKeysOfProof: CandidateGenerator = (found) => {
+  const keys = new Set(findProofCalls(found).map(({ key }) => key))
+  const kept = found.calls.filter(({ key }) => keys.has(key))
+  return kept.length > 0 && kept.length < found.calls.length ? [withCalls(found.run, kept)] : []
+}
+
+/** Once the end is cut off, the last faults are the likeliest causes. A latency from the start of the run stays too. */
+const keepLastFaults: CandidateGenerator = ({ run }) => {
+  const { episodes } = run.schedule
+  return [1, 2, 4]
+    .map((count) => episodes.filter(({ at }, nth) => at === 0 || nth >= episodes.length - count))
+    .filter(({ length }) => length < episodes.length - 1)
+    .map((kept) => withEpisodes(run, kept))
+}
+
+/** The last episode goes first, so that the run continues from a late snapshot. */
+const removeOneEpisode: CandidateGenerator = ({ run }) =>
+  run.schedule.episodes
+    .map((_, nth) => withEpisodes(run, run.schedule.episodes.toSpliced(nth, 1)))
+    .reverse()
 
 const removeEpisodes: CandidateGenerator = ({ run }) =>
   withoutParts(run.schedule.episodes, 16).map((episodes) => withEpisodes(run, episodes))

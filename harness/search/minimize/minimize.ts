@@ -19,7 +19,7 @@ import {
 } from '../../executor/executor.ts'
 import { measureReproduction, repeatJob, reproduces } from '../../executor/reproduction.ts'
 import { checkSchedule } from '../../run/schedule/check.ts'
-import { buildTopology } from '../../run/schedule/topology.ts'
+import { buildRunTopology } from '../../run/schedule/topology.ts'
 import { type Confirmation, confirmFinding } from './confirmation.ts'
 import { exactStrategy } from './exact-passes.ts'
 import { checkExactness, type Exactness } from './exactness.ts'
@@ -50,6 +50,8 @@ export interface MinimizeOptions {
 export interface MinimizedFinding extends Finding {
   /** The number of candidate runs that were executed. */
   readonly candidates: number
+  /** Whether it has faults without which it was not run to a reliable result. */
+  readonly mayHaveNeedlessFaults: boolean
   /** For nondeterministic backends: how often the smallest run reproduced the anomaly. */
   readonly repeated?: ViolationShare
   /** Under the supervisor: whether replays of the smallest run gave the same bytes. */
@@ -93,6 +95,7 @@ export const minimize = async (
     )
   const reducingMs = isDeterministic ? limitMs : limitMs * (1 - REPETITIONS.share)
   if (!isInMemory) announce(found)
+  const minimizer = start(found, begun + reducingMs)
   const { first, smallest } = isInMemory
     ? await minimizeSeveralRuns(found, {
         now,
@@ -101,7 +104,7 @@ export const minimize = async (
         findNext: (until) => start(found, until).find(similarRuns ?? []),
         progress: announce,
       })
-    : { first: found, smallest: await start(found, begun + reducingMs).run() }
+    : { first: found, smallest: await minimizer.run() }
   const isLate = monotonicMs() >= begun + reducingMs
   printLine(`minimized to ${describeSize(measureRunSize(smallest))}`)
   const repeated = isDeterministic
@@ -123,6 +126,8 @@ export const minimize = async (
   return {
     ...finding,
     candidates: candidates.count,
+    mayHaveNeedlessFaults:
+      !isInMemory && !minimizer.needsAllFaults && smallest.run.schedule.episodes.length > 0,
     ...(exactness && { exactness }),
     ...(confirmation && { confirmation }),
     ...(repeated?.runs && { repeated: withConfidenceInterval(repeated) }),
@@ -219,8 +224,8 @@ export class ExecutorCandidateRunner implements CandidateRunner {
 
 /** Whether the schedule is valid for the cluster: a targeted node may have been removed. */
 export const hasValidSchedule = (run: RunRecord, { systems, faults }: Catalog): boolean => {
-  const { system, schedule, nodes, timeLimitS } = run
-  const topology = buildTopology(requirePlugIn('system', systems, system), nodes)
+  const { system, schedule, nodes, backend, timeLimitS } = run
+  const topology = buildRunTopology(requirePlugIn('system', systems, system), { nodes, backend })
   try {
     checkSchedule('', schedule, { faults, topology, timeLimitS })
     return true

@@ -57,8 +57,12 @@ export class Minimizer {
   best: Violation
   /** How many times a smaller run has replaced `best`. */
   improvements = 0
+  /** How many candidates have had a verdict without the anomaly. */
+  refutations = 0
   /** The default number of seeds with which each candidate is run. */
   seeds = 1
+  /** Whether `best` was run without each one of its faults, and lost the anomaly each time. */
+  needsAllFaults = false
   readonly system: System
   readonly faults: ReadonlyMap<string, Fault>
   /** The end of the current pass, ms. */
@@ -207,6 +211,7 @@ export class Minimizer {
       }
     }
     await candidates.execute(worthRunning(), listener.isEnough, (run, shown) => {
+      if (shown === false) this.refutations++
       if (shown) listener.onViolation(shown)
       else if (isRuledOut !== undefined) this.failed.push(run)
     })

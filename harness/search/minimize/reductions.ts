@@ -7,7 +7,12 @@ import { formatOption } from '../../../checkers/core/options.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { placeClient } from '../../../results/run-parameters.ts'
-import type { ExecutedSchedule, PlannedCall, PlannedEpisode } from '../../../results/schedule.ts'
+import {
+  type ExecutedSchedule,
+  fitAimedEpisodes,
+  type PlannedCall,
+  type PlannedEpisode,
+} from '../../../results/schedule.ts'
 import { readOwnOptions } from '../../base/options.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'
@@ -40,11 +45,14 @@ export const withoutOneFault = (run: RunRecord): readonly RunRecord[] => {
 }
 
 /** Replaces the workload's calls by these. */
-export const withCalls = (run: RunRecord, calls: readonly PlannedCall[]): RunRecord =>
+export const withCalls = (
+  { schedule: { load: _, ...schedule }, ...run }: RunRecord,
+  calls: readonly PlannedCall[],
+): RunRecord =>
   fitTimeLimit({
     ...run,
     schedule: {
-      ...run.schedule,
+      ...schedule,
       calls: calls.map(({ at, thread, f, key, value }) => ({
         at,
         thread,
@@ -145,6 +153,23 @@ export const keepTimeSpan = (run: RunRecord, from: number, to: number): RunRecor
   )
 }
 
+/** Removes what begins after a time, s. The faults of that moment last until its calls have ended. Nothing before it changes. */
+export const cutEnd = (run: RunRecord, endS: number): RunRecord => {
+  const { episodes, calls = [] } = run.schedule
+  const lastS = endS + run.operationTimeoutMs / 1000
+  const kept = episodes.filter(({ at = 0 }) => at <= endS)
+  const shorter = withEpisodes(run, kept).schedule.episodes.map((one) =>
+    one.at === undefined || one.at + one.for <= lastS
+      ? one
+      : { ...one, for: roundToTenthMs(lastS - one.at) },
+  )
+  const earlier = withCalls(
+    run,
+    calls.filter(({ at }) => at <= endS),
+  )
+  return fitTimeLimit({ ...earlier, schedule: { ...earlier.schedule, episodes: shorter } })
+}
+
 /** Sets the time limit to what the calls and faults need. */
 const fitTimeLimit = (run: RunRecord): RunRecord => {
   const { episodes, calls } = run.schedule
@@ -234,12 +259,19 @@ export const replaceTriggers = (
   const variant = (planOf: (episode: (typeof done)[number]) => Json) =>
     withEpisodes(
       run,
-      done.map((episode) => ({
-        at: roundToTenthMs(episode.at),
-        for: roundToTenthMs(Math.min(episode.for, run.timeLimitS - episode.at)),
-        fault: episode.fault,
-        plan: planOf(episode),
-      })),
+      fitAimedEpisodes(
+        done.map((episode) => {
+          // A rounded time would miss the event of an aimed episode.
+          if (episode.planned.aim !== undefined && episode.planned.until === undefined)
+            return episode.planned
+          return {
+            at: roundToTenthMs(episode.at),
+            for: roundToTenthMs(Math.min(episode.for, run.timeLimitS - episode.at)),
+            fault: episode.fault,
+            plan: planOf(episode),
+          }
+        }),
+      ),
     )
   return [variant(({ planned }) => planned.plan), variant(({ plan }) => plan)]
 }
