@@ -2,20 +2,11 @@
  * Benchmarks virtual time: virtual seconds per processor second, for a hunt of a Maelstrom program and for etcd. The times are
  * those of the whole command with all its processes. Needs Docker and Python.
  */
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { withTempFolder } from '../harness/base/temp-folder.ts'
 import { pathInPackage } from '../harness/base/version.ts'
-import { formatTable } from './measure.ts'
-
-const TICKS_PER_SECOND = 100
-
-/** The processor time of all descendants that have ended (`cutime` and `cstime` in proc_pid_stat(5)). */
-const readChildrenCpuS = (): number => {
-  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]!.split(' ')
-  return (Number(fields[13]) + Number(fields[14])) / TICKS_PER_SECOND
-}
+import { formatTable, readChildrenCpuS } from './measure.ts'
 
 await withTempFolder(async (folder) => {
   const measure = async (words: readonly string[]) => {

@@ -1,6 +1,6 @@
 /** Helpers for benchmarks: CPU timers, medians, tables, and child processes for measuring memory. */
 import { execFileSync } from 'node:child_process'
-import { closeSync, openSync, writeSync } from 'node:fs'
+import { closeSync, openSync, readFileSync, writeSync } from 'node:fs'
 
 export const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)]!
@@ -62,3 +62,11 @@ const formatCell = (value: number | string): string =>
     : Math.abs(value) >= 100 || Number.isInteger(value)
       ? value.toFixed(0)
       : value.toPrecision(3)
+
+const TICKS_PER_SECOND = 100
+
+/** The processor time of all descendants that have ended (`cutime` and `cstime` in proc_pid_stat(5)). */
+export const readChildrenCpuS = (): number => {
+  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]!.split(' ')
+  return (Number(fields[13]) + Number(fields[14])) / TICKS_PER_SECOND
+}
