@@ -66,7 +66,7 @@ const MAX_FAILOVER_S = 1e9
 
 const guideMemory = z.object({
   counts: z
-    .object({ runs: count, turns: count, scenarios: count })
+    .object({ runs: count, turns: count, scenarios: count, rounds: count.default(0) })
     .describe('these decide which kind of run and which scenario come next'),
   surveyed: z.array(z.string()).describe('the faults that the first runs have tried'),
   workloads: z.array(z.string()).max(GUIDE_MEMORY_LENGTH).describe('workloads of the last runs'),

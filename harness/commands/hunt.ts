@@ -6,7 +6,7 @@ import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { createSeedOrderChooser } from '../search/hunt/choosers.ts'
-import { describeCounts, describeCoverage } from '../search/hunt/coverage.ts'
+import { describeCounts, describeCoverage, describeProspects } from '../search/hunt/coverage.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
 import { type HuntResult, runHunt } from '../search/hunt/hunt.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
@@ -100,6 +100,7 @@ export const describeHuntReport = ({ coverage, summary, minimized }: HuntReport)
     ...(minimized === undefined ? [] : [describeMinimizedRun(minimized)]),
     describeCounts(coverage),
     ...describeCoverage(coverage),
+    ...(summary.outcome === 'valid' ? [describeProspects(coverage)] : []),
     ...summary.reasons
       .filter(({ code }) => code !== 'not-reproduced')
       .map(({ message }) => chalk.yellow(message)),

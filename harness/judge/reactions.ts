@@ -5,7 +5,7 @@ import type { LogLine } from '../../results/report/log-excerpt.ts'
 import { tally } from '../../results/tally.ts'
 
 export interface Reactions {
-  /** The duration of each failover that ended while its fault was still active, s. */
+  /** The duration of each failover that ended while its fault was still active, and the only one; s. */
   readonly failoversS: readonly number[]
   /** Phrase → how often the nodes logged it during the main phase. A phrase has only letters and spaces. */
   readonly phrases: Readonly<Record<string, number>>
@@ -17,14 +17,28 @@ export const measureReactions = (history: History, lines: readonly LogLine[]): R
   const successes = [...history].flatMap(({ process, type, time }) =>
     process !== 'nemesis' && type === 'ok' ? [time] : [],
   )
-  const failoversS = readEpisodes(history).flatMap((episode) => {
-    if (episode.installedAt === undefined || episode.healedAt === undefined) return []
+  const episodes = readEpisodes(history).filter(({ installedAt }) => installedAt !== undefined)
+  const failoversS = episodes.flatMap((episode) => {
+    if (episode.healedAt === undefined || !actsAlone(episode, episodes)) return []
     const ns =
       leaders.length > 0 ? measureElection(episode, leaders) : measureOutage(episode, successes)
     return ns === undefined ? [] : [ns / 1e9]
   })
   return { failoversS, phrases: countPhrases(history, lines) }
 }
+
+/** A second fault would be taken for a slow failover. A latency that lasts from the start of the run counts as part of the network. */
+const actsAlone = (episode: Episode, all: readonly Episode[]): boolean =>
+  all.every(
+    (other) =>
+      other === episode ||
+      (other === all[0] && other.fault === 'slow') ||
+      other.requestedAt >= episode.healedAt! - HANDOVER_NS ||
+      (other.healedAt ?? Infinity) <= episode.requestedAt,
+  )
+
+/** The next episode may begin while the evidence of a heal is collected. */
+const HANDOVER_NS = 0.1e9
 
 /** When the fault was in place, ns. `installedAt` is later, because it includes the time for collecting evidence. */
 const findStart = ({ requestedAt, installMs = 0 }: Episode): number => requestedAt + installMs * 1e6
@@ -35,7 +49,7 @@ const measureElection = (
   leaders: readonly { readonly time: number; readonly primaries: readonly string[] }[],
 ): number | undefined => {
   const start = findStart(episode)
-  const before = leaders.findLast(({ time }) => time <= episode.requestedAt)?.primaries ?? []
+  const before = leaders.findLast(({ time }) => time <= start)?.primaries ?? []
   if (!before.some((name) => episode.targets.includes(name))) return undefined
   const change = leaders.find(
     ({ time, primaries }) => time > start && primaries.some((name) => !before.includes(name)),

@@ -124,13 +124,13 @@ test('a later session surveys only the faults that it adds', () => {
     const chooser = createGuidedChooser({ ...etcd, faults }, state, catalog)
     return Array.from({ length: runs }, () => chooser.next().faults)
   }
-  planFaults(['kill', 'pause'], 6)
+  planFaults(['kill', 'pause'], 4)
   expect(planFaults(['kill', 'pause', 'partition'], 1)).toEqual([['partition']])
 })
 
 test('a session first retries a run that failed, with its own command-line options', async () => {
   const hunt = { ...etcd, options: { 'compaction-batch': '7' } }
-  const failed = (await runSession(3, { hunt, violates: isStaleLeader })).find(isStaleLeader)!
+  const failed = (await runSession(4, { hunt, violates: isStaleLeader })).find(isStaleLeader)!
   const [retried] = await runSession(0)
   const options = { ...failed.options, 'compaction-batch': '1000' }
   expect(toSpec(retried!)).toEqual({ ...toSpec(failed), options })
@@ -138,13 +138,13 @@ test('a session first retries a run that failed, with its own command-line optio
 
 test('the repetitions of a finding load the plug-ins of the campaign, whose checker may have found it', async () => {
   const hunt = { ...etcd, plugIns: ['own-checker.ts'] }
-  const runs = await runSession(3, { hunt, violates: isStaleLeader })
-  expect(runs.length).toBeGreaterThan(3)
+  const runs = await runSession(4, { hunt, violates: isStaleLeader })
+  expect(runs.length).toBeGreaterThan(4)
   for (const { plugIns } of runs) expect(plugIns).toEqual(hunt.plugIns)
 })
 
 test('a record cannot make a retry run an image, a plug-in or statements', async () => {
-  await runSession(3, { violates: isStaleLeader })
+  await runSession(4, { violates: isStaleLeader })
   editRecord(({ findings: [finding] }) => {
     const plan = finding!.failedRuns[0]!
     finding!.seeds = [101, 102]
@@ -161,7 +161,7 @@ test('a record cannot make a retry run an image, a plug-in or statements', async
 })
 
 test('a record with traits and without plans opens, and its seeds are retried', async () => {
-  await runSession(3, { violates: isStaleLeader })
+  await runSession(4, { violates: isStaleLeader })
   editRecord((record) => {
     Object.assign(record, { guide: undefined, traits: { '3 nodes': { runs: 3, gain: 1 } } })
     Object.assign(record.findings[0]!, { seeds: [77], failedRuns: undefined })

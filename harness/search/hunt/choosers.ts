@@ -9,6 +9,7 @@ import { listSweptFaults, Sweep } from '../sweep/sweep.ts'
 import { drawRun, type Hunt, hasOwnSchedule } from './draw.ts'
 import { FocusChooser } from './focus.ts'
 import { CoverageGuide } from './guide.ts'
+import { isReplicated } from './knowledge.ts'
 import { withRaceRuns } from './races.ts'
 import type { RunChooser } from './search.ts'
 
@@ -24,8 +25,14 @@ export const createSeedOrderChooser = (
   catalog: Catalog,
 ): RunChooser => ({ next: () => drawRun(hunt, takeSeed(state), catalog), learn: () => {} })
 
-/** The systematic search has this share of the budget to itself. Bugs of replicated systems more often need random runs. */
-const HEAD_START = { application: 0.5, replicated: 0.15 }
+/**
+ * The share of the budget that the systematic search has to itself, and its time after that for each second of random runs. Bugs of
+ * replicated systems more often need random runs.
+ */
+const SHARES = {
+  application: { headStart: 0.5, later: 1 },
+  replicated: { headStart: 0.05, later: 0.25 },
+}
 /** From this rank on, its runs are no likelier to find a bug than random ones, and its head start ends. */
 const UNLIKELY_RANK = 2
 /** What a random run on virtual time usually takes, ms. */
@@ -46,19 +53,19 @@ export const withSweep = (
 ): RunChooser => {
   if (listSweptFaults(hunt, catalog).size === 0) return chooser
   const sweep = new Sweep(hunt, catalog, state.nextSeed)
-  const { primaries, dependencies } = catalog.systems.get(hunt.system)!
-  // The leader of an application is that of its database.
-  const isReplicated = primaries !== undefined && dependencies === undefined
-  const aloneUntil =
-    monotonicMs() + budgetMs * HEAD_START[isReplicated ? 'replicated' : 'application']
+  const share =
+    SHARES[isReplicated(hunt, catalog.systems.get(hunt.system)!) ? 'replicated' : 'application']
+  const aloneUntil = monotonicMs() + budgetMs * share.headStart
   /** How much more time the systematic runs have had than the random ones, since its head start. */
   let leadMs = 0
   let randomRuns = 0
   const isAlone = (): boolean => monotonicMs() < aloneUntil && sweep.rank < UNLIKELY_RANK
   return {
+    ...chooser,
     next: () => {
       // A random run is long, so its time must count before it has ended.
-      const run = isAlone() || leadMs < randomRuns * RANDOM_RUN_MS ? sweep.next() : undefined
+      const run =
+        isAlone() || leadMs < share.later * randomRuns * RANDOM_RUN_MS ? sweep.next() : undefined
       if (run === undefined) randomRuns++
       return run ?? chooser.next()
     },
@@ -69,7 +76,7 @@ export const withSweep = (
         return sweep.learn(run, result)
       }
       randomRuns--
-      leadMs -= result.tookMs
+      leadMs -= share.later * result.tookMs
       return chooser.learn(run, result)
     },
     measureSweep: () => sweep.measure(),
@@ -98,10 +105,12 @@ export const createGuidedChooser = (
         state.guide = guide.memory
         return run
       },
-      learn: (run, { activity }) => {
-        guide.learn(run, activity ?? { situations: [] })
+      needsRecording: () => guide.knowledge.needsRecording,
+      learn: (run, { activity, recording }) => {
+        guide.learn(run, activity ?? { situations: [] }, recording)
         state.guide = guide.memory
       },
+      describeSystem: () => guide.knowledge.describe(),
     }
     return withRaceRuns(guided, hunt, () => takeSeed(state), catalog)
   }

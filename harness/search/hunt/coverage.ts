@@ -16,7 +16,10 @@ import { FunctionCoverage } from './unreached.ts'
 /** A summary of one run, small enough for a hunt to keep thousands. */
 export interface RunSummary
   extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
-    Omit<Activity, 'situations' | 'assertions' | 'calls' | 'reactions' | 'episodeTimes'> {
+    Omit<
+      Activity,
+      'situations' | 'assertions' | 'calls' | 'reactions' | 'episodeTimes' | 'isLeaderInferred'
+    > {
   readonly outcome: Outcome
   /** The simulated duration in seconds. Present only for a simulated run. */
   readonly simulatedS?: number
@@ -35,6 +38,8 @@ export class Coverage {
   rules: readonly JudgedRule[] = []
   /** What the systematic search has covered. Empty if there was none. */
   sweep: readonly UnitCoverage[] = []
+  /** What the runs have shown about the system, as phrases. */
+  learned: readonly string[] = []
   /** The number of the last run that reached a new situation. */
   lastNew = 0
   /** The time until the end of the last run, ms. */
@@ -49,6 +54,7 @@ export class Coverage {
       calls: _,
       reactions: __,
       episodeTimes: ___,
+      isLeaderInferred: ____,
       ...numbers
     } = activity
     const { outcome } = verdict
@@ -114,7 +120,29 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
     ...describeRuleCoverage(coverage.rules),
     ...describeAssertions(coverage),
     ...coverage.functions.describe(),
+    ...(coverage.learned.length === 0 ? [] : [`learned: ${coverage.learned.join('; ')}`]),
   ]
+}
+
+/** A hunt with fewer runs says little, whatever they have reached. */
+const FEW_RUNS = 30
+/** A new situation in this last share of the runs suggests that more would follow. */
+const RECENT_SHARE = 1 / 3
+
+/** Says whether a hunt without a violation is likely to gain from more time. */
+export const describeProspects = ({ runs, lastNew, sweep }: Coverage): string => {
+  const left = sweep.reduce((sum, unit) => sum + unit.left, 0)
+  const stale = runs.length - lastNew
+  const reasons = [
+    ...(runs.length < FEW_RUNS
+      ? [`there ${runs.length === 1 ? 'was' : 'were'} only ${pluralize(runs.length, 'run')}`]
+      : []),
+    ...(stale < RECENT_SHARE * runs.length ? ['the last runs still reached new situations'] : []),
+    ...(left > 0 ? [`the systematic search has ${pluralize(left, 'run')} left`] : []),
+  ]
+  return reasons.length > 0
+    ? `more time (--budget) is likely to help: ${reasons.join('; ')}`
+    : `more time is less likely to help than other workloads or options: the last ${stale} runs reached no new situation`
 }
 
 /** An assertion that no run reached marks a weak spot of the test, not a bug, so it does not affect the outcome. */

@@ -26,7 +26,6 @@ import { hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { isShortForm } from '../../run/schedule/short-form.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { generateEventSchedule } from './event-schedules.ts'
-import { generateProgramSchedule, scaleProgramFaultDurations } from './program-schedules.ts'
 import {
   generateHuntSchedule,
   listPossibleTemplates,
@@ -49,6 +48,14 @@ export interface Hunt
   readonly planFile?: string
   /** The abilities that the backend offers to faults; absent: those of the simulation. */
   readonly abilities?: readonly string[]
+  /** Set if faults are to aim at a leader that the system does not report (`knowledge.ts`). */
+  readonly infersLeader?: true
+}
+
+/** The cluster of a hunt's run, as its faults see it. */
+export const buildHuntTopology = (hunt: Hunt, system: System, nodes: number): Topology => {
+  const topology = buildTopology(system, nodes, hunt.systemVersion)
+  return hunt.infersLeader && nodes > 1 ? { ...topology, hasPrimaries: true } : topology
 }
 
 const MAX_FAULTS = 4
@@ -64,10 +71,10 @@ const LOW_RATE = 30
 const OPERATION_TIMEOUT_MS = 2000
 
 /**
- * The range of fault lengths for storms in containers, s. Faults are longer because real systems take seconds to elect a
+ * The range of fault lengths for storms of real processes, s. Faults are longer because real systems take seconds to elect a
  * leader.
  */
-const CONTAINER_STORM_S = { from: 0.5, to: 6 }
+const REAL_STORM_S = { from: 0.5, to: 6 }
 
 /**
  * The faults that a hunt may draw for a system. Version changes happen only on request, because they would find another
@@ -107,7 +114,7 @@ export const hasOwnSchedule = ({
 
 /** Plans the run of a seed. @throws UsageError if the hunt is impossible */
 export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord => {
-  const { abilities: _, faults: __, ...given } = hunt
+  const { abilities: _, faults: __, infersLeader: ___, ...given } = hunt
   const { faults, ...configuration } = drawConfiguration(hunt, seed, catalog)
   const { nodes, workload } = configuration
   const chance = random(seed).fork('hunt')
@@ -144,7 +151,7 @@ const drawFaults = (
   if (hunt.timeLimitS <= 0)
     throw new UsageError(`quiet time ${hunt.quietTimeS} s: must be less than the time limit`)
   const system = requirePlugIn('system', catalog.systems, hunt.system)
-  const topology = buildTopology(system, nodes, hunt.systemVersion)
+  const topology = buildHuntTopology(hunt, system, nodes)
   const chance = random(seed).fork('hunt')
   // Do not rename the label: existing seeds would then give different runs.
   const kind = drawScheduleKind(hunt, topology, chance.fork('weather'), catalog)
@@ -157,17 +164,13 @@ const drawFaults = (
   const { isInMemory, isDeterministic } = backends[hunt.backend]
   const isReal = !isInMemory
   const isProgram = testsProgram(hunt)
-  const plain = isProgram && drawForProgram(hunt, topology, seed, catalog)
-  if (plain) return { schedule: plain, lenientFaults: true }
   const request = {
     kind,
     faults: new Map(possible),
     templates: catalog.templates,
     topology,
     timeLimitS: hunt.timeLimitS,
-    ...(isReal && {
-      stormS: isProgram ? scaleProgramFaultDurations(hunt.timeLimitS) : CONTAINER_STORM_S,
-    }),
+    ...(isReal && { stormS: REAL_STORM_S }),
     areFaultsEven: chance.fork('weights').int(0, 1) === 1,
     random: random(seed).fork('nemesis'),
   }
@@ -180,23 +183,6 @@ const drawFaults = (
     // Tolerate faults that have no effect, because overlapping faults may cancel each other.
     lenientFaults: kind !== 'turns' || isReal,
   }
-}
-
-const drawForProgram = (
-  hunt: Hunt,
-  topology: Topology,
-  seed: number,
-  catalog: Catalog,
-): Schedule | undefined => {
-  const names =
-    hunt.faults ??
-    possibleFaults(hunt, requirePlugIn('system', catalog.systems, hunt.system), catalog)
-  return generateProgramSchedule({
-    faults: new Map(names.map((name) => [name, requirePlugIn('fault', catalog.faults, name)])),
-    topology,
-    timeLimitS: hunt.timeLimitS,
-    random: random(seed).fork('program'),
-  })
 }
 
 /**

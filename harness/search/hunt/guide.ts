@@ -8,26 +8,30 @@
  *   runs have shown (`event-faults.ts`).
  * - As in a coverage-guided fuzzer, some runs mutate the schedule of an earlier run that showed something new: an error, a log
  *   warning or a leader change that had not been seen under that combination of faults.
- * - Faults get longer if the system is slow to fail over (`failover.ts`).
+ * - Many runs of a replicated system consist of rounds, each with a failover and a fault that exploits it (`rounds.ts`).
+ * - The faults follow what the hunt learns: the leader, the time of a failover, and whether nodes keep files (`knowledge.ts`).
  */
 import { GUIDE_MEMORY_LENGTH, type GuideMemory } from '../../../results/campaign.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
 import { testsProgram } from '../../../results/user-system.ts'
+import { backends } from '../../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
 import type { Activity } from '../../judge/activity.ts'
 import type { OptionTexts } from '../../plugin/options.ts'
 import type { Random } from '../../plugin/random.ts'
+import type { Recording } from '../../plugin/recording.ts'
 import type { System } from '../../plugin/system.ts'
 import { planRun } from '../../run/plan.ts'
 import { hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
-import { buildTopology } from '../../run/schedule/topology.ts'
-import { drawRun, type Hunt, possibleFaults } from './draw.ts'
+import { buildHuntTopology, drawRun, type Hunt, possibleFaults } from './draw.ts'
 import { EventFaults } from './event-faults.ts'
-import { FailoverTime, stretchEpisodes } from './failover.ts'
+import { type FailoverTime, stretchEpisodes } from './failover.ts'
+import { Knowledge } from './knowledge.ts'
+import { generateRounds } from './rounds.ts'
 import { type ScenarioRequest, scenarios } from './scenarios.ts'
 import { withoutConflicts } from './schedules.ts'
 import { FaultSurvey } from './survey.ts'
@@ -38,28 +42,41 @@ const TURNS = ['scenario', 'random', 'events', 'scenario', 'random', 'variant'] 
 
 /** Surveys and scenarios depend on the order of events and not on load, so they use a cheap rate; operations per second. */
 const PLANNED_RATE = 30
+/** On virtual time, a run costs as much as its calls. */
+const MAX_VIRTUAL_RATE = 50
 const CLIENTS_PER_NODE = 3
+/** One in this many runs of a replicated system has rounds. On virtual time, these cost less than the others. */
+const ROUNDS_EVERY = { virtual: 2, real: 3 }
 
 export class CoverageGuide {
   /** The runs that reached new coverage. Later runs mutate their schedules. */
   private readonly parents: RunRecord[] = []
   private readonly seen = new Set<string>()
-  private readonly failover = new FailoverTime()
+  readonly knowledge: Knowledge
   private readonly survey = new FaultSurvey()
   private readonly events = new EventFaults()
   private readonly variety: Variety
   private readonly system: System
-  private readonly counts = { runs: 0, turns: 0, scenarios: 0 }
+  private readonly counts = { runs: 0, turns: 0, scenarios: 0, rounds: 0 }
   private readonly plannedWorkloads: string[] = []
 
   /** @param isTimeLimitOpen whether runs may get longer than `hunt.timeLimitS` */
   constructor(
-    private readonly hunt: Hunt,
+    hunt: Hunt,
     private readonly catalog: Catalog,
     private readonly isTimeLimitOpen = false,
   ) {
     this.system = requirePlugIn('system', catalog.systems, hunt.system)
     this.variety = new Variety(hunt, catalog)
+    this.knowledge = new Knowledge(hunt, this.system)
+  }
+
+  private get hunt(): Hunt {
+    return this.knowledge.hunt
+  }
+
+  private get failover(): FailoverTime {
+    return this.knowledge.failover
   }
 
   /**
@@ -96,10 +113,12 @@ export class CoverageGuide {
   }
 
   private planRun(seed: number): RunRecord {
-    const { hunt, catalog, counts } = this
+    const { counts, knowledge } = this
+    const period = ROUNDS_EVERY[backends[this.hunt.backend].isDeterministic ? 'virtual' : 'real']
+    const isDue = knowledge.isReplicated && counts.runs >= (period - 1) * (counts.rounds + 1)
+    const rounds = isDue ? this.planRounds(seed, counts.rounds++ === 0) : undefined
+    if (rounds !== undefined) return rounds
     counts.runs++
-    // Maelstrom programs need many similar runs (`program-schedules.ts`).
-    if (testsProgram(hunt)) return this.stretch(drawRun(hunt, seed, catalog))
     if (this.survey.isOver) return this.planTurn(seed) ?? this.planRandom(seed)
     const turn = (counts.runs - 1) % 3
     if (turn === 1) return this.planRandom(seed)
@@ -107,11 +126,17 @@ export class CoverageGuide {
   }
 
   /** Remembers how the system reacted to a run, and the run itself if it showed new situations. */
-  learn(run: RunRecord, activity: Pick<Activity, 'situations'> & Partial<Activity>): void {
+  learn(
+    run: RunRecord,
+    activity: Pick<Activity, 'situations'> & Partial<Activity>,
+    recording?: Recording,
+  ): void {
     const fresh = activity.situations.filter((situation) => !this.seen.has(situation))
     for (const situation of fresh) this.seen.add(situation)
     if (fresh.length > 0) this.parents.push(run)
-    this.failover.add(activity.reactions?.failoversS ?? [])
+    this.knowledge.learn(run, activity, recording)
+    // A program that turns out to keep files gets further faults.
+    if (recording !== undefined) this.survey.isOver = false
     this.events.learn(run, activity, this.catalog.faults)
   }
 
@@ -126,28 +151,52 @@ export class CoverageGuide {
     const nodes = this.chooseSize(random(seed).fork('size'))
     const workload = this.variety.chooseWorkload()
     const options = this.variety.chooseOptions(workload, seed)
-    return this.stretch(drawRun({ ...this.hunt, nodes, workload, options }, seed, this.catalog))
+    const run = drawRun({ ...this.hunt, nodes, workload, options }, seed, this.catalog)
+    const isCapped = backends[run.backend].isDeterministic && this.hunt.rate === undefined
+    return this.stretch(isCapped ? { ...run, rate: Math.min(run.rate, MAX_VIRTUAL_RATE) } : run)
+  }
+
+  private planRounds(seed: number, isFirst: boolean): RunRecord | undefined {
+    const { hunt } = this
+    const nodes = this.chooseSize(random(seed).fork('size'), isFirst ? [3] : [3, 3, 3, 3, 3, 5])
+    const seesMessages = testsProgram(hunt) && backends[hunt.backend].isDeterministic
+    const schedule = generateRounds(
+      { ...this.describeRun(seed, nodes), seesMessages, isEven: hasPerformanceGoals(hunt) },
+      isFirst,
+    )
+    if (schedule.episodes.length === 0) return undefined
+    return this.planWith(schedule, { workload: this.variety.chooseWorkload(), nodes, seed })
   }
 
   private planSurvey(seed: number): RunRecord | undefined {
     const nodes = this.chooseSize(random(seed).fork('size'))
-    const episodes = this.survey.planNext(this.describeRun(seed, nodes))
+    const request = this.describeRun(seed, nodes)
+    const episodes = [...this.survey.planNext(request)]
     if (episodes.length === 0) return undefined
-    return this.planWith(episodes, { workload: this.variety.chooseWorkload(), nodes, seed })
+    const savesCalls =
+      request.topology.hasPrimaries &&
+      !hasPerformanceGoals(this.hunt) &&
+      this.knowledge.isReplicated &&
+      backends[this.hunt.backend].isDeterministic
+    const workload = this.variety.chooseWorkload()
+    return this.planWith(
+      { ...(savesCalls && { load: 'bursts' }), episodes },
+      { workload, nodes, seed },
+    )
   }
 
   private planScenario(seed: number): RunRecord | undefined {
     const chance = random(seed).fork('scenario')
     for (const _ of scenarios) {
       const scenario = scenarios[this.counts.scenarios++ % scenarios.length]!
-      const nodes = this.chooseSize(chance, scenario.suitsOneNode)
+      const nodes = this.chooseSize(chance, scenario.suitsOneNode && [1, 3])
       const episodes = scenario.generate(this.describeRun(seed, nodes))
       if (episodes.length === 0) continue
       const suited = this.variety.workloads.filter((name) =>
         scenario.dataTypes.includes(this.catalog.workloads.get(name)!.client),
       )
       const workload = this.variety.chooseWorkload(suited.length > 0 ? suited : undefined)
-      return this.planWith(episodes, { workload, nodes, seed }, scenario.options)
+      return this.planWith({ episodes: [...episodes] }, { workload, nodes, seed }, scenario.options)
     }
     return undefined
   }
@@ -155,7 +204,10 @@ export class CoverageGuide {
   private planEventFaults(seed: number): RunRecord | undefined {
     const found = this.events.planNext(({ nodes }) => this.describeRun(seed, nodes))
     if (found === undefined) return undefined
-    return planRun({ ...found.parent, seed, schedule: { episodes: found.episodes } }, this.catalog)
+    return planRun(
+      { ...found.parent, seed, schedule: { ...found.parent.schedule, episodes: found.episodes } },
+      this.catalog,
+    )
   }
 
   private planVariant(seed: number): RunRecord | undefined {
@@ -165,13 +217,12 @@ export class CoverageGuide {
   }
 
   /** Prefers three nodes: they run fastest, and one more failure already costs them their majority. */
-  private chooseSize(chance: Random, suitsOneNode = false): number {
+  private chooseSize(chance: Random, sizes = [3, 3, 3, 5]): number {
     const { nodes, systemVersion = '', image = '' } = this.hunt
     const { default: usual, allowed } = this.system.sizes
     // Versions and images can be given by node, and then those nodes must exist.
     const isFixed = ![3, 5].includes(usual) || `${systemVersion}${image}`.includes('=')
     if (nodes !== undefined || isFixed) return nodes ?? usual
-    const sizes = suitsOneNode ? [1, 3] : [3, 3, 3, 5]
     const possible = sizes.filter((size) => allowed.includes(size))
     return possible.length === 0 ? usual : chance.pick(possible)
   }
@@ -184,7 +235,7 @@ export class CoverageGuide {
 
   private describeRun(seed: number, nodes: number): ScenarioRequest {
     const { hunt, system, catalog } = this
-    const topology = buildTopology(system, nodes, hunt.systemVersion)
+    const topology = buildHuntTopology(hunt, system, nodes)
     const faults = (hunt.faults ?? possibleFaults({ ...hunt, nodes }, system, catalog))
       .map((name) => [name, requirePlugIn('fault', catalog.faults, name)] as const)
       .filter(([, fault]) => hasPossiblePlan(fault, topology))
@@ -200,7 +251,7 @@ export class CoverageGuide {
 
   /** Plans a run with these episodes, and with clients on every node unless the user has chosen otherwise. */
   private planWith(
-    episodes: readonly PlannedEpisode[],
+    schedule: Schedule,
     { workload, nodes, seed }: Pick<RunRecord, 'workload' | 'nodes' | 'seed'>,
     preferred: OptionTexts = {},
   ): RunRecord {
@@ -210,6 +261,8 @@ export class CoverageGuide {
       placement: 'spread',
       concurrency: Math.min(5, Math.max(3, nodes)) * CLIENTS_PER_NODE,
     } as const
+    // Each node gets clients that wait for a new leader, and others that do not.
+    const load = schedule.load && { concurrency: (nodes > 3 ? 2 : 4) * nodes }
     const known = requirePlugIn('workload', catalog.workloads, workload).options ?? {}
     const offered = Object.entries(preferred).filter(([name]) => name in known)
     const options = {
@@ -217,26 +270,28 @@ export class CoverageGuide {
       ...Object.fromEntries(offered),
       ...hunt.options,
     }
-    const run = drawRun({ ...usual, ...hunt, workload, nodes, options }, seed, catalog)
-    return this.replaceEpisodes(run, episodes)
+    const run = drawRun({ ...usual, ...load, ...hunt, workload, nodes, options }, seed, catalog)
+    return this.replaceSchedule(run, schedule)
   }
 
   private stretch(run: RunRecord): RunRecord {
     const { factor } = this.failover
     if (factor === 1) return run
-    return this.replaceEpisodes(
-      run,
-      stretchEpisodes(run.schedule.episodes, factor, this.faultTimeS),
-    )
+    const episodes = stretchEpisodes(run.schedule.episodes, factor, this.faultTimeS)
+    return this.replaceSchedule(run, { episodes: [...episodes] })
   }
 
-  /** Gives a run from `drawRun` other episodes, and the time limit that they were planned for. */
-  private replaceEpisodes(run: RunRecord, episodes: readonly PlannedEpisode[]): RunRecord {
+  /** Gives a run from `drawRun` another schedule, and the time limit that it was planned for. */
+  private replaceSchedule(run: RunRecord, schedule: Schedule): RunRecord {
     const { timeLimitS: asked, quietTimeS = 0 } = this.hunt
     const timeLimitS = run.timeLimitS + this.faultTimeS - (asked - quietTimeS)
-    return planRun({ ...run, timeLimitS, schedule: { episodes: [...episodes] } }, this.catalog)
+    return planRun({ ...run, timeLimitS, schedule }, this.catalog)
   }
 }
+
+/** Such goals assume an even load, and the user's own latency. */
+const hasPerformanceGoals = (hunt: Hunt): boolean =>
+  (hunt.expectLatency ?? hunt.expectMessagesPerOp ?? hunt.expectAvailability) !== undefined
 
 /** How many mutations of a schedule to try, because the cluster may reject some of them. */
 const MAX_ATTEMPTS = 5
@@ -255,7 +310,10 @@ const varyFaults = (
     const mixed = mixEpisodes(schedule.episodes, other.schedule.episodes, chance)
     const episodes = withoutConflicts(mixed, catalog.faults)
     try {
-      return planRun({ ...parent, seed, schedule: { episodes: [...episodes] } }, catalog)
+      return planRun(
+        { ...parent, seed, schedule: { ...schedule, episodes: [...episodes] } },
+        catalog,
+      )
     } catch (error) {
       if (!(error instanceof UsageError)) throw error
     }

@@ -40,6 +40,7 @@ export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
     },
   })
   coverage.sweep = chooser.measureSweep?.() ?? []
+  coverage.learned = chooser.describeSystem?.() ?? []
   const { runs } = search.tally
   const message = `ran ${runs} of ${maxRuns} runs before the time limit (--budget)`
   const isCutShort = runs < maxRuns && Number.isFinite(maxRuns) && search.leftMs <= 0

@@ -10,6 +10,7 @@ import { planRun } from '../../run/plan.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { drawRun, type Hunt } from './draw.ts'
+import { isReplicated } from './knowledge.ts'
 import type { RunChooser } from './search.ts'
 
 const FAULT = 'preempt'
@@ -23,6 +24,9 @@ const LOAD = { rate: 100, concurrency: 10 }
  * gets one chance in each run. So every other turn has several short runs.
  */
 const TURNS = [[1], [0.1, 0.1, 0.1, 0.1]]
+
+/** Each call to a replicated system costs several messages, so its one run is short. */
+const SHARE_OF_REPLICAS = 0.15
 
 interface RaceRun {
   readonly seed: number
@@ -63,15 +67,19 @@ export const withRaceRuns = (
   const shares: number[] = []
   let [turns, otherRuns] = [0, 0]
   let isFutile = false
+  // Replicas fail over far more often than they race.
+  const isBusyOtherwise = isReplicated(hunt, requirePlugIn('system', catalog.systems, hunt.system))
   return {
+    ...others,
     next: () => {
       if (isFutile) return others.next()
       const own = [...threaded.values()].filter(({ isOwn }) => isOwn)
       if (
         threaded.size > 0 &&
-        otherRuns >= (own.length > 0 ? OTHER_RUNS.own : OTHER_RUNS.installed)
+        otherRuns >= (own.length > 0 && !isBusyOtherwise ? OTHER_RUNS.own : OTHER_RUNS.installed)
       ) {
-        shares.push(...TURNS[own.length > 0 ? turns++ % TURNS.length : 0]!)
+        const turn = TURNS[own.length > 0 ? turns++ % TURNS.length : 0]!
+        shares.push(...(isBusyOtherwise ? [SHARE_OF_REPLICAS] : turn))
         otherRuns = 0
       }
       const share = shares.shift()

@@ -55,11 +55,11 @@ export const planOneOf = (
   return planned.filter((episode) => isPossible(episode, request)).slice(0, 1)
 }
 
-const between = (random: Random, from: number, to: number): number =>
+export const between = (random: Random, from: number, to: number): number =>
   from + random.float() * (to - from)
 
 /** The times of an episode. Its end is rounded, not its length, so that it never overlaps an episode that begins there. */
-const span = (from: number, to: number): { readonly at: number; readonly for: number } => ({
+export const span = (from: number, to: number): { readonly at: number; readonly for: number } => ({
   at: roundSeconds(from),
   for: roundSeconds(roundSeconds(to) - roundSeconds(from)),
 })

@@ -29,6 +29,10 @@ export interface RunChooser {
   learn(run: RunRecord, result: RunResult): void | Promise<void>
   /** Whether a run that has not ended belongs to the systematic search (`../sweep/`). */
   isSystematic?(run: RunRecord): boolean
+  /** Whether the result of the next run should have a recording. */
+  needsRecording?(): boolean
+  /** What the runs have shown about the system, as phrases. */
+  describeSystem?(): readonly string[]
   measureSweep?(): readonly UnitCoverage[]
 }
 
@@ -101,12 +105,21 @@ export class Search {
   }
 
   /** Executes one run and counts its outcome. Undefined if it did not take place, or was interrupted without a violation. */
-  async execute(run: RunRecord, isSystematic = false): Promise<RunResult | undefined> {
+  async execute(
+    run: RunRecord,
+    isSystematic = false,
+    isRecorded = false,
+  ): Promise<RunResult | undefined> {
     const { executor, printLine, signal } = this.options
     const isSlow = !backends[run.backend].isInMemory && !isSystematic
     const name = `seed ${run.seed}`
     if (isSlow) printLine(`${name}: ${describeRun(run)}`)
-    const job = { ...makeSearchJob(run), isPlanned: true, startsAnew: true }
+    const job = {
+      ...makeSearchJob(run),
+      isPlanned: true,
+      startsAnew: true,
+      ...(isRecorded && { isRecorded }),
+    }
     const result = await (isSystematic ? this.executeBranch(job) : executor.run(job, signal))
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
@@ -176,7 +189,7 @@ export class Search {
   private async runNext(chooser: RunChooser): Promise<void> {
     this.started++
     const run = chooser.next()
-    const result = await this.execute(run, chooser.isSystematic?.(run))
+    const result = await this.execute(run, chooser.isSystematic?.(run), chooser.needsRecording?.())
     if (result !== undefined) await chooser.learn(run, result)
   }
 }

@@ -20,6 +20,8 @@ import {
 type Call = SampledCall
 
 export interface CallSet {
+  /** When the system began to serve the sample, s. A program may first have to elect a leader. */
+  readonly readyS: number
   readonly before: readonly Call[]
   readonly call: Call
   /** For each `f`, the call of another client that is likeliest to touch the same thing. */
@@ -56,13 +58,19 @@ export const isOverwrite = ({ before, call }: CallSet): boolean => {
 export class Sample {
   private readonly calls: readonly Call[]
   private readonly setUp: readonly Call[]
+  private readonly readyS: number
 
   /** @param safe the `f` of each call without side effects */
   constructor(
     recorded: readonly RecordedOperation[],
     private readonly safe: readonly string[],
   ) {
-    const calls = findBorrowedFields(recorded)
+    const firstOk = recorded.find(({ outcome }) => outcome === 'ok')
+    const wasRefused = recorded.some(
+      ({ outcome, endS }) => outcome !== 'ok' && endS <= (firstOk?.at ?? 0),
+    )
+    this.readyS = wasRefused ? firstOk!.at : 0
+    const calls = findBorrowedFields(recorded.filter(({ at }) => at >= this.readyS))
     this.calls = calls
     this.setUp = calls.length === 0 ? [] : (findSetupCalls(calls) as readonly Call[])
   }
@@ -127,6 +135,7 @@ export class Sample {
       .map((group) => findBest(group, score)!)
       .filter((read) => scoreRelation(call, read) >= RELATED)
     return {
+      readyS: this.readyS,
       before,
       call,
       rivals,

@@ -36,8 +36,8 @@ export const toPlannedCall = ({ thread, f, key, value }: PlannedCall, at: number
   value,
 })
 
-export const toScript = ({ before, call, after }: CallSet): Script => {
-  let next = GAP_S
+export const toScript = ({ readyS, before, call, after }: CallSet): Script => {
+  let next = readyS + GAP_S
   const calls = [...before, call].map((one) => {
     const at = roundToTenthMs(next)
     next += GAP_S + 2 * (one.endS - one.at)

@@ -14,6 +14,7 @@ import type { System } from '../../plugin/system.ts'
 import { planRun } from '../../run/plan.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { drawRun, type Hunt, hasOwnSchedule, possibleFaults } from '../hunt/draw.ts'
+import { RESTART_ABILITIES } from '../hunt/knowledge.ts'
 import { Variety } from '../hunt/variety.ts'
 import { Agenda, type Task, type UnitCoverage } from './agenda.ts'
 import { SLOWING_FAULTS } from './busy-runs.ts'
@@ -44,7 +45,7 @@ const keepPossible = (
   const system = requirePlugIn('system', catalog.systems, hunt.system)
   const faults = names.filter((name) => hunt.faults?.includes(name) ?? true)
   // Random runs spare the disks of programs, and of clusters in which a node has none. A recording shows which nodes use theirs.
-  const abilities = [...(hunt.abilities ?? []), 'processes', 'volume', 'breakpoint', 'disk-rate']
+  const abilities = [...(hunt.abilities ?? []), ...RESTART_ABILITIES]
   const possible = possibleFaults({ ...hunt, abilities, faults }, system, catalog)
   return faults.filter((name) => possible.includes(name))
 }

@@ -1,0 +1,129 @@
+/** What a hunt learns about a program, and the rounds that it plans from that. */
+import { expect, test } from 'vitest'
+import type { RunRecord } from '../../../results/run.ts'
+import { backends } from '../../backends/index.ts'
+import { loadCatalog } from '../../base/catalog.ts'
+import type { Recording } from '../../plugin/recording.ts'
+import { aimsAtLeader } from '../../run/schedule/targets.ts'
+import { loadSystem } from '../../targets/resolve.ts'
+import { findAbilities } from './abilities.ts'
+import type { Hunt } from './draw.ts'
+import { CoverageGuide } from './guide.ts'
+import { isReplicated } from './knowledge.ts'
+
+const target = await loadSystem({
+  system: 'node',
+  userSystem: { program: process.execPath, workload: 'lin-kv' },
+})
+const building = { progress: () => {}, signal: new AbortController().signal }
+const hunt: Hunt = {
+  ...target.spec,
+  backend: 'lockstep',
+  options: {},
+  timeLimitS: 20,
+  abilities: await findAbilities(target, backends.lockstep, undefined, building),
+}
+
+const SYNC = { type: 'sync', node: 'n0', call: 'fsync', file: 'log', changes: [], at: 1 }
+const WRITE = { type: 'unsynced', node: 'n0', changes: [{}], at: 1 }
+
+/** Plans runs of a program whose first run has shown these things. */
+const plan = (
+  seen: { leaderChanges?: number; events?: readonly object[]; failoverS?: number },
+  count = 200,
+) => {
+  const guide = new CoverageGuide(hunt, target.catalog, true)
+  const { events = [], failoverS = 1.5, ...leaders } = seen
+  const activity = {
+    situations: [],
+    operations: 9,
+    reactions: { failoversS: [failoverS], phrases: {} },
+    ...leaders,
+  }
+  guide.learn(guide.planNext(1), activity, { calls: [], events } as Recording)
+  const runs = Array.from({ length: count }, (_, nth) => guide.planNext(nth + 2))
+  return {
+    runs,
+    rounds: runs.filter((_, nth) => nth % 2 === 0),
+    learned: guide.knowledge.describe().join('; '),
+  }
+}
+
+const listFaults = (runs: readonly RunRecord[]) => [
+  ...new Set(runs.flatMap(({ faults }) => faults)),
+]
+
+test('the second run isolates one leader after another, on three nodes and with some latency', () => {
+  const { nodes, schedule } = plan({ leaderChanges: 1 }, 1).runs[0]!
+  const [latency, ...cuts] = schedule.episodes
+  expect([nodes, schedule.load, latency!.fault]).toEqual([3, 'bursts', 'slow'])
+  expect(cuts.length).toBeGreaterThanOrEqual(7)
+  for (const cut of cuts)
+    expect([cut.plan, cut.for > 1.5]).toEqual([{ shape: 'isolate', targets: 'leader' }, true])
+})
+
+test('follow-ups hit the same node, the new leader, and the node that handles a rare message', () => {
+  const { rounds } = plan({ leaderChanges: 1, events: [SYNC] })
+  const episodes = rounds
+    .flatMap(({ schedule }) => schedule.episodes)
+    .map((one) => JSON.stringify(one))
+  for (const form of [
+    /"kill".*\$last/,
+    /leader-change.*"pause".*\$node/,
+    /"rare".*"lose-unsynced"/,
+    /"disk-error"/,
+  ])
+    expect(
+      episodes.some((one) => form.test(one)),
+      `${form}`,
+    ).toBe(true)
+})
+
+test.each([0.5, 4, 30])(
+  'each seed gives a valid schedule if a failover takes %f s',
+  (failoverS) => {
+    for (const leaders of [{}, { leaderChanges: 1 }])
+      expect(plan({ ...leaders, events: [SYNC], failoverS }, 400).runs).toHaveLength(400)
+  },
+)
+
+test('if the traffic shows no leader, later runs name nodes and keep their clients busy', () => {
+  const { runs, learned } = plan({})
+  expect(runs.filter(({ schedule }) => aimsAtLeader(schedule) || schedule.load)).toEqual([])
+  expect(learned).toContain('the traffic shows no leader')
+})
+
+test.each([
+  ['syncs files', [WRITE, SYNC], true, 'also got restarts'],
+  ['only writes files', [WRITE], false, 'never sync'],
+  ['has no files', [], false, 'keep no files'],
+])('a program that %s is restarted only if it syncs', (_, events, isRestarted, phrase) => {
+  const { runs, learned } = plan({ leaderChanges: 1, events }, 40)
+  expect(['kill', 'lose-unsynced'].map((fault) => listFaults(runs).includes(fault))).toEqual([
+    isRestarted,
+    isRestarted,
+  ])
+  expect(learned).toContain(phrase)
+})
+
+test('a hunt with a performance goal keeps its load even, and adds no latency to its rounds', () => {
+  const guide = new CoverageGuide({ ...hunt, expectAvailability: 0.5 }, target.catalog)
+  const [survey, rounds] = [1, 2].map((seed) => guide.planNext(seed))
+  expect([survey!.schedule.load, rounds!.schedule.load, rounds!.faults]).toEqual([
+    undefined,
+    undefined,
+    ['partition'],
+  ])
+})
+
+test('workers with a database and a single server are not replicas', async () => {
+  const { systems } = await loadCatalog()
+  const judge = (name: string, nodes?: number) =>
+    isReplicated({ ...hunt, ...(nodes && { nodes }) }, systems.get(name)!)
+  expect([judge('etcd'), judge('garage'), judge('etcd', 1), judge('dbos', 3)]).toEqual([
+    true,
+    true,
+    false,
+    false,
+  ])
+})

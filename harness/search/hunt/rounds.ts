@@ -1,0 +1,269 @@
+/**
+ * Runs that change the leader as often as the system allows. Most bugs of replicated systems lie in a failover, and a random run
+ * has few of them.
+ *
+ * A run repeats a few kinds of rounds. Each kind is drawn from one general form, and knows no system:
+ *
+ * - The *prelude*, if any, weakens the leader or its followers, so that the nodes' data differ.
+ * - The *opening* takes the leader, a follower or all nodes away, for about one failover.
+ * - The *follow-up*, if any, exploits that: it hits the same node at once or during its recovery, the new leader in its first moment,
+ *   or the node that handles a rare message, such as a vote or a snapshot.
+ */
+import type { Json } from '../../../checkers/shared/fault-events.ts'
+import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
+import { EVENT_NODE, LAST_TARGETS } from '../../run/schedule/aim.ts'
+import { retarget } from '../../run/schedule/targets.ts'
+import { roundSeconds } from '../../run/schedule/times.ts'
+import { listReplicas } from '../../run/schedule/topology.ts'
+import { between, isPossible, planOneOf, type ScenarioRequest, span } from './scenarios.ts'
+import { withoutConflicts } from './schedules.ts'
+
+type Role = 'leader' | 'follower' | 'followers' | 'all'
+type Strike = { readonly fault: string; readonly role: Role; readonly fields?: object }
+
+const times = <T>(count: number, item: T): readonly T[] => Array<T>(count).fill(item)
+const onEach = (faults: readonly string[], role: Role): readonly Strike[] =>
+  faults.map((fault) => ({ fault, role }))
+
+const ISOLATION: Strike = { fault: 'partition', role: 'leader' }
+const RESTARTS = ['kill', 'lose-unsynced', 'crash-at-call']
+
+/** Each of these lists has an entry as often as it is to be drawn. */
+const OPENINGS: readonly Strike[] = [
+  ...times(5, ISOLATION),
+  ...[{ hold: true }, { shape: 'mute' }, { shape: 'deaf' }].map((fields) => ({
+    ...ISOLATION,
+    fields,
+  })),
+  ...onEach(['pause', 'pause', 'kill', ...RESTARTS], 'leader'),
+  ...onEach(['partition', 'partition', ...RESTARTS], 'follower'),
+  ...onEach(RESTARTS, 'all'),
+]
+const PRELUDES: readonly Strike[] = [
+  ...onEach(['disk-stall', 'disk-slow', 'disk-error', 'loss', 'clock-jump'], 'leader'),
+  ...onEach(['pause', 'partition', 'disk-stall'], 'follower'),
+  ...onEach(['disk-stall', 'disk-slow', 'disk-error'], 'followers'),
+]
+const FOLLOW_UPS = [
+  ...RESTARTS,
+  'pause',
+  'pause',
+  'partition',
+  'partition',
+  'disk-slow',
+  'disk-stall',
+]
+const MOMENTS = [
+  'at once',
+  'new leader',
+  'new leader',
+  'recovery',
+  'recovery',
+  'election',
+  'catch-up',
+] as const
+
+interface Kind {
+  readonly prelude?: Strike
+  readonly opening: Strike
+  readonly followUp?: {
+    readonly moment: (typeof MOMENTS)[number]
+    readonly faults: readonly string[]
+  }
+  /** Whether the next round begins before the returning node has caught up. */
+  readonly isHurried: boolean
+}
+
+export interface RoundsRequest extends ScenarioRequest {
+  /** Whether faults can be aimed at messages. */
+  readonly seesMessages: boolean
+  /** Whether the run must do without bursts and without a further latency. */
+  readonly isEven: boolean
+}
+
+/** The kinds of rounds in one run. */
+const KINDS = 4
+const PRELUDE_S = 0.4
+/** How long a new leader serves before the round ends, s. */
+const TENURE_S = 0.5
+/** The delay of each packet, as a share of the failover time. Without one, an election and a commit take no time. */
+const LATENCIES = [0, 0.005, 0.015, 0.015, 0.04]
+
+/** The least that the fault `slow` accepts. */
+const MIN_LATENCY_MS = 5
+
+const drawKind = (request: RoundsRequest): Kind | undefined => {
+  const { random, topology, seesMessages } = request
+  const canStrike = (strike: Strike): boolean => planStrike(strike, request).length > 0
+  const [openings, preludes] = [OPENINGS.filter(canStrike), PRELUDES.filter(canStrike)]
+  if (openings.length === 0) return undefined
+  const moments = MOMENTS.filter((moment) =>
+    moment === 'new leader'
+      ? topology.hasPrimaries
+      : seesMessages || !['election', 'catch-up'].includes(moment),
+  )
+  const followUp = { moment: random.pick(moments), faults: random.shuffle(FOLLOW_UPS) }
+  return {
+    ...(preludes.length > 0 && random.int(1, 3) === 1 && { prelude: random.pick(preludes) }),
+    opening: random.pick(openings),
+    ...(random.int(1, 3) > 1 && { followUp }),
+    isHurried: random.int(0, 1) === 0,
+  }
+}
+
+/** In a system without a leader, a random node takes its part. */
+const findTargets = (role: Role, { topology, random }: ScenarioRequest): Json => {
+  if (role === 'all') return role
+  if (topology.hasPrimaries) return role === 'follower' ? { role: 'followers', pick: 'one' } : role
+  const replicas = random.shuffle(listReplicas(topology.members))
+  return role === 'followers' ? replicas.slice(1) : replicas.slice(0, 1)
+}
+
+const planStrike = ({ fault, role, fields }: Strike, request: ScenarioRequest) =>
+  planOneOf([fault], findTargets(role, request), request)
+    .map(({ plan }) => ({ fault, plan: { ...(plan as object), ...fields } as Json }))
+    .filter((episode) => isPossible(episode, request))
+
+/** Returns the times of a follow-up, and its targets. */
+const placeFollowUp = (
+  moment: (typeof MOMENTS)[number],
+  opening: { readonly at: number; readonly for: number },
+  { failoverS, topology, random }: ScenarioRequest,
+): readonly [Omit<PlannedEpisode, 'fault' | 'plan'>, Json] => {
+  const healed = opening.at + opening.for
+  const lasts = roundSeconds(
+    random.pick([0.05 + 0.3 * random.float(), failoverS * between(random, 1, 1.4)]),
+  )
+  if (moment === 'at once') {
+    const end = Math.max(opening.at + 0.15, healed + random.pick([-0.3, 0.3]))
+    return [span(opening.at + 0.05, end), LAST_TARGETS]
+  }
+  if (moment === 'recovery') {
+    const start = healed + 0.4 * random.float() ** 2
+    return [
+      span(start, start + lasts),
+      topology.hasPrimaries && random.int(1, 3) === 1 ? 'leader' : LAST_TARGETS,
+    ]
+  }
+  const [from, within] = moment === 'catch-up' ? [healed, failoverS / 2] : [opening.at, opening.for]
+  const event =
+    moment === 'new leader'
+      ? ({ on: 'leader-change', plus: roundSeconds(TENURE_S * random.float() ** 2) } as const)
+      : ({
+          on: random.pick(['send', 'receive'] as const),
+          rare: true,
+          nth: random.int(1, 5),
+        } as const)
+  return [
+    {
+      ...span(from, from + within + lasts),
+      aim: { ...event, within: roundSeconds(within) },
+      lasts,
+    },
+    EVENT_NODE,
+  ]
+}
+
+const planFollowUp = (
+  { moment, faults }: NonNullable<Kind['followUp']>,
+  round: readonly PlannedEpisode[],
+  request: ScenarioRequest,
+): readonly PlannedEpisode[] => {
+  const { at = 0, for: length } = round.at(-1)!
+  const [when, targets] = placeFollowUp(moment, { at, for: length }, request)
+  // A placeholder stands for one node, or for nodes that a fault has already hit.
+  const example = [request.topology.members[0]!.name]
+  return faults
+    .flatMap((fault) => planOneOf([fault], example, request))
+    .map(({ fault, plan }) => ({ ...when, fault, plan: retarget(plan, targets) }))
+    .filter((episode) => fitsInto(round, episode, request))
+    .slice(0, 1)
+}
+
+const fitsInto = (
+  round: readonly PlannedEpisode[],
+  episode: PlannedEpisode,
+  { faults }: ScenarioRequest,
+): boolean => withoutConflicts([...round, episode], faults).length > round.length
+
+const findOpeningS = ({ role }: Strike, { failoverS, random }: ScenarioRequest): number => {
+  if (role === 'all') return between(random, 0.1, 0.4)
+  return role === 'leader'
+    ? TENURE_S + failoverS * between(random, 0.9, 1.3)
+    : failoverS * 6 ** between(random, -1, 0.6)
+}
+
+/** @returns the episodes, and the time at which the next round may begin */
+const generateRound = (
+  { prelude, opening, followUp, isHurried }: Kind,
+  start: number,
+  request: ScenarioRequest,
+) => {
+  const { failoverS, random } = request
+  const opened = start + (prelude ? PRELUDE_S : 0)
+  const healed = opened + findOpeningS(opening, request)
+  const main = planStrike(opening, request).map((one) => ({ ...span(opened, healed), ...one }))
+  // The prelude lasts into the opening if the two may overlap.
+  const before = (prelude ? planStrike(prelude, request) : [])
+    .flatMap((one) =>
+      [opened + (healed - opened) * random.pick([0.1, 1]), opened].map((end) => ({
+        ...span(start, end),
+        ...one,
+      })),
+    )
+    .filter((episode) => fitsInto(main, episode, request))
+    .slice(0, 1)
+  const round = [...before, ...main]
+  const episodes = [
+    ...round,
+    ...(followUp && main.length > 0 ? planFollowUp(followUp, round, request) : []),
+  ]
+  const end = Math.max(healed, ...episodes.map(({ at = 0, for: length }) => at + length))
+  const electionS = opening.role === 'all' ? failoverS + TENURE_S : 0
+  return {
+    episodes,
+    next: end + electionS + (isHurried ? 0 : failoverS * between(random, 0.2, 0.7)),
+  }
+}
+
+const planLatency = (share: number, request: ScenarioRequest): readonly PlannedEpisode[] => {
+  const ms = Math.round(1000 * request.failoverS * share)
+  const plan = { links: { of: 'all' }, ms, jitterMs: Math.floor(ms / 2), distribution: 'uniform' }
+  const episode = { at: 0, for: request.timeLimitS, fault: 'slow', plan }
+  return ms >= MIN_LATENCY_MS && isPossible(episode, request) ? [episode] : []
+}
+
+/**
+ * Generates the schedule of one run. It has no episodes if the faults or the time limit allow no round.
+ * @param isFirst the first run only isolates one leader after another
+ */
+export const generateRounds = (request: RoundsRequest, isFirst: boolean): Schedule => {
+  const { random, topology } = request
+  const rotation = isFirst && planStrike(ISOLATION, request).length > 0
+  const kinds = rotation
+    ? [{ opening: ISOLATION, isHurried: true }]
+    : times(KINDS, 0).flatMap(() => drawKind(request) ?? [])
+  if (kinds.length === 0) return { episodes: [] }
+  const episodes: PlannedEpisode[] = []
+  // The system elects its first leader meanwhile.
+  for (
+    let start = Math.min(request.failoverS + 1, request.timeLimitS / 4), misses = 0;
+    misses < 3;
+  ) {
+    const round = generateRound(random.pick(kinds), start, request)
+    if (
+      round.episodes.some(({ at = 0, for: length }) => at + length > request.timeLimitS) ||
+      round.next > 2 * request.timeLimitS
+    )
+      misses++
+    else {
+      episodes.push(...round.episodes)
+      start = round.next
+    }
+  }
+  if (episodes.length === 0 || request.isEven) return { episodes }
+  const latency = planLatency(rotation ? 0.015 : random.pick(LATENCIES), request)
+  // Some runs keep their clients busy, so that logs grow until they are compacted.
+  const hasBursts = topology.hasPrimaries && (rotation || random.int(1, 5) > 1)
+  return { ...(hasBursts && { load: 'bursts' }), episodes: [...latency, ...episodes] }
+}
