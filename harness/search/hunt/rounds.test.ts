@@ -1,6 +1,7 @@
 /** What a hunt learns about a program, and the rounds that it plans from that. */
 import { expect, test } from 'vitest'
 import type { RunRecord } from '../../../results/run.ts'
+import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { backends } from '../../backends/index.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { Recording } from '../../plugin/recording.ts'
@@ -86,6 +87,17 @@ test.each([0.5, 4, 30])(
       expect(plan({ ...leaders, events: [SYNC], failoverS }, 400).runs).toHaveLength(400)
   },
 )
+
+test('some runs of a program with files restart no node, and deliver a rare message late', () => {
+  const { rounds } = plan({ leaderChanges: 1, events: [SYNC] })
+  const calm = rounds.filter(({ faults }) =>
+    faults.every((name) => ['partition', 'pause', 'slow', 'loss'].includes(name)),
+  )
+  expect(calm.length).toBeGreaterThan(rounds.length / 5)
+  const isLate = ({ aim, plan }: PlannedEpisode) =>
+    aim !== undefined && 'rare' in aim && Object(plan).hold
+  expect(calm.some(({ schedule }) => schedule.episodes.some(isLate))).toBe(true)
+})
 
 test('if the traffic shows no leader, later runs name nodes and keep their clients busy', () => {
   const { runs, learned } = plan({})

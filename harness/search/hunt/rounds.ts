@@ -26,15 +26,14 @@ const onEach = (faults: readonly string[], role: Role): readonly Strike[] =>
   faults.map((fault) => ({ fault, role }))
 
 const ISOLATION: Strike = { fault: 'partition', role: 'leader' }
+/** These deliver messages late, or lose them in one direction. */
+const OTHER_CUTS = [{ hold: true }, { shape: 'mute' }, { shape: 'deaf' }]
 const RESTARTS = ['kill', 'lose-unsynced', 'crash-at-call']
 
 /** Each of these lists has an entry as often as it is to be drawn. */
 const OPENINGS: readonly Strike[] = [
   ...times(5, ISOLATION),
-  ...[{ hold: true }, { shape: 'mute' }, { shape: 'deaf' }].map((fields) => ({
-    ...ISOLATION,
-    fields,
-  })),
+  ...OTHER_CUTS.map((fields) => ({ ...ISOLATION, fields })),
   ...onEach(['pause', 'pause', 'kill', ...RESTARTS], 'leader'),
   ...onEach(['partition', 'partition', ...RESTARTS], 'follower'),
   ...onEach(RESTARTS, 'all'),
@@ -173,8 +172,14 @@ const planFollowUp = (
   const [when, targets] = placeFollowUp(moment, { at, for: length }, request)
   // A placeholder stands for one node, or for nodes that a fault has already hit.
   const example = [request.topology.members[0]!.name]
+  const cut = request.random.pick([{}, { hold: true }, ...OTHER_CUTS])
   return faults
     .flatMap((fault) => planOneOf([fault], example, request))
+    .map(({ fault, plan }) => ({
+      fault,
+      plan: fault === 'partition' ? { ...(plan as object), ...cut } : plan,
+    }))
+    .filter((episode) => isPossible(episode, request))
     .map(({ fault, plan }) => ({ ...when, fault, plan: retarget(plan, targets) }))
     .filter((episode) => fitsInto(round, episode, request))
     .slice(0, 1)
@@ -226,6 +231,12 @@ const generateRound = (
   }
 }
 
+/** A restart clears a node's memory, and with it the harm that an earlier round has done there. So a third of the runs have none. */
+const drawFaults = ({ faults, random }: RoundsRequest): RoundsRequest['faults'] => {
+  const harmless = [...faults].filter(([name, { acts }]) => acts === 'links' || name === 'pause')
+  return harmless.length > 0 && random.int(1, 3) === 1 ? new Map(harmless) : faults
+}
+
 const planLatency = (share: number, request: ScenarioRequest): readonly PlannedEpisode[] => {
   const ms = Math.round(1000 * request.failoverS * share)
   const plan = { links: { of: 'all' }, ms, jitterMs: Math.floor(ms / 2), distribution: 'uniform' }
@@ -237,7 +248,8 @@ const planLatency = (share: number, request: ScenarioRequest): readonly PlannedE
  * Generates the schedule of one run. It has no episodes if the faults or the time limit allow no round.
  * @param isFirst the first run only isolates one leader after another
  */
-export const generateRounds = (request: RoundsRequest, isFirst: boolean): Schedule => {
+export const generateRounds = (given: RoundsRequest, isFirst: boolean): Schedule => {
+  const request = { ...given, faults: drawFaults(given) }
   const { random, topology } = request
   const rotation = isFirst && planStrike(ISOLATION, request).length > 0
   const kinds = rotation
