@@ -123,7 +123,7 @@ const checkFrozen = async (
   const frozen = (await readStates(cluster, targets)).filter(
     ({ state, cpuNs }, index) => state === 'paused' && cpuNs === before[index]!.cpuNs,
   ).length
-  const how = before[0]?.cpuNs === undefined ? 'stopped for' : 'no CPU time in'
+  const how = before[0]?.cpuNs === undefined ? 'still stopped after' : 'no CPU time in'
   return buildEvidenceFromCount(frozen, targets, `nodes frozen: ${how} ${SAMPLE_INTERVAL_MS} ms`)
 }
 

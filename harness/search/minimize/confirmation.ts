@@ -62,6 +62,10 @@ const listAsExecuted = ({ executed }: ExecutedSchedule): PlannedEpisode[] =>
       : { at: one.at, for: one.for, fault: one.fault, plan: one.plan },
   )
 
+/** The user has not chosen the backend of this trial, so a refusal should not read like a mistake in the command. */
+const withoutBackendAdvice = (message: string): string =>
+  message.replace(/^--backend \w+: /, 'there, schism ').replace(/; use --backend .*/, '')
+
 const tryInRealTime = async (
   { run, anomaly, executed, result: { activity } }: Violation,
   runner: Runner,
@@ -78,7 +82,8 @@ const tryInRealTime = async (
     backend: isProgram ? 'programs' : 'docker',
   } as const
   const result = await repeat(spec, { anomaly: anomaly.type, count: REAL_RUNS, runner, signal })
-  if (typeof result === 'string') return { message: `not tried ${place}: ${result}` }
+  if (typeof result === 'string')
+    return { message: `not tried ${place}: ${withoutBackendAdvice(result)}` }
   const { isShown, runs } = result
   const message = isShown
     ? `confirmed ${place}: run ${runs} showed it too`

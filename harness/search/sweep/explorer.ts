@@ -174,7 +174,7 @@ export class Explorer {
     const { agenda, sample } = this.options
     const place = JSON.stringify([sample.seed, probe.script, probe.untilS])
     // The points of a run are unknown until it is recorded, so the summary counts these runs too.
-    const goal = { unit: 'small run', place, way: 'recorded' }
+    const goal = { unit: 'set of calls', place, way: 'recorded' }
     agenda.add({
       rank: LATER_PROBES * this.options.rank + probe.rank + PENALTY.probe,
       ...(probe.script.calls.length > 0 && { goal }),

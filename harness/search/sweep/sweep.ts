@@ -167,7 +167,7 @@ export class Sweep {
 export const describeSweep = (units: readonly UnitCoverage[]): readonly string[] =>
   units.map(({ unit, places, tried, left }) => {
     const [noun = '', ...rest] = unit.split(' of ')
-    const plurals = rest.map((one) => (one.includes(' ') ? one : `${one}s`))
+    const plurals = rest.map((one) => (/ |s$/.test(one) ? one : `${one}s`))
     const name = [pluralize(places, noun), ...plurals].join(' of ')
     const ways = Object.entries(tried).map(([way, count]) => `${count} ${way}`)
     return `  ${name}: ${ways.join(', ') || 'none tried'}; ${left === 0 ? 'none left' : `${pluralize(left, 'run')} left`}`
