@@ -124,7 +124,7 @@ test('a later session surveys only the faults that it adds', () => {
     const chooser = createGuidedChooser({ ...etcd, faults }, state, catalog)
     return Array.from({ length: runs }, () => chooser.next().faults)
   }
-  planFaults(['kill', 'pause'], 4)
+  planFaults(['kill', 'pause'], 9)
   expect(planFaults(['kill', 'pause', 'partition'], 1)).toEqual([['partition']])
 })
 
