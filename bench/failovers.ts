@@ -22,14 +22,10 @@ const measure = (command: string) =>
   withTempFolder(async (store) => {
     const run = async (words: string, ...more: readonly string[]) => {
       const before = readChildrenCpuS()
-      const { stdout } = await execa('node', [
-        command,
-        ...words.split(' '),
-        ...more,
-        '--json',
-        '--store',
-        store,
-      ])
+      const argv = [command, ...words.split(' '), ...more, '--json', '--store', store]
+      // A short run may have too few operations for a verdict.
+      const { stdout, stderr } = await execa('node', argv, { reject: false })
+      if (stdout === '') throw new Error(stderr)
       return { cpuS: readChildrenCpuS() - before, result: JSON.parse(stdout) }
     }
     // The first run builds the supervisor, and fills the cache of images.
