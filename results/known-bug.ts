@@ -60,14 +60,18 @@ export const knownBug = z.strictObject({
   /** Further options that avoid the bug. The control run uses them if no fixed version is packaged. */
   workaround: options.exactOptional(),
   anomaly: z.string(),
+  /** Tells this bug from others with the same anomaly. A hunt's run counts only if it has this fault, and its summary matches. */
+  signature: z
+    .strictObject({ fault: z.string().exactOptional(), summary: z.string().exactOptional() })
+    .exactOptional(),
   recorded: recording.exactOptional(),
-  /** The result of `schism hunt SYSTEM --version AFFECTED --all` with one run at a time, and no other choice than the backend. */
+  /** The results of `schism hunt SYSTEM --version AFFECTED --all` with one run at a time, and no other choice than the backend and the seed. */
   hunted: z
-    .preprocess(
-      renameClusterField,
+    .array(
       z.strictObject({
         on: z.string(),
         backend: z.enum(['docker', 'lockstep']),
+        seed: z.int().positive(),
         isFound: z.boolean(),
         /** The runs and the seconds up to the first run that showed the bug, or else those of the whole hunt. */
         runs: z.int().nonnegative(),

@@ -18,12 +18,15 @@ const readRuns = (store) =>
 
 /**
  * One version can have several bugs with the same anomaly. So a run counts only if it also has the workload of the bug, a
- * fault if the bug needs one, and a single node if the bug needs that.
+ * fault if the bug needs one, a single node if the bug needs that, and the bug's signature.
  */
-const showsBug = (run, { anomaly, parameters, schedule }) => {
+export const showsBug = (run, bug) => {
+  const { anomaly, parameters, schedule, signature = {} } = bug
   const needed = parameters.faults ?? schedule?.episodes.map(({ fault }) => fault) ?? []
+  const pattern = new RegExp(signature.summary ?? '')
   return (
-    run.anomalies.some(({ type }) => type === anomaly) &&
+    run.anomalies.some(({ type, summary }) => type === anomaly && pattern.test(summary)) &&
+    (signature.fault === undefined || run.faults.includes(signature.fault)) &&
     run.workload === parameters.workload &&
     (needed.length === 0 || run.faults.length > 0) &&
     (parameters.nodes !== 1 || schedule === undefined || run.nodes === 1)
@@ -35,13 +38,13 @@ const showsBug = (run, { anomaly, parameters, schedule }) => {
  * `commands`, because only a plan can run it.
  * @param bugs name → known bug
  */
-export const huntKnownBugs = async function* (bugs, backend, budgetS) {
+export const huntKnownBugs = async function* (bugs, { backend, budgetS, seed }) {
   const possible = [...bugs].filter(([, { parameters }]) => parameters.workload !== 'commands')
   const versions = new Set(possible.map(([, { system, affected }]) => `${system} ${affected}`))
   for (const version of versions) {
     const [system, affected] = version.split(' ')
     const store = mkdtempSync(join(tmpdir(), 'schism-known-bugs-'))
-    const search = `--all --jobs 1 --budget ${budgetS}s --shrink 1ms --backend ${backend}`
+    const search = `--all --jobs 1 --budget ${budgetS}s --shrink 1ms --backend ${backend} --seed ${seed}`
     const hunt = ['hunt', system, '--version', affected, ...search.split(' '), '--store', store]
     const wanted = possible.filter(([, bug]) => `${bug.system} ${bug.affected}` === version)
     const hasFoundAll = () =>
@@ -57,8 +60,9 @@ export const huntKnownBugs = async function* (bugs, backend, budgetS) {
     for (const [name, bug] of wanted) {
       const run = runs.find((one) => showsBug(one, bug))
       const tookS = Math.round((run ? run.endedMs - begunMs : tookMs) / 1000)
-      // A hunt counts its seeds from 1.
-      yield [name, { backend, isFound: run !== undefined, runs: run?.seed ?? trials.length, tookS }]
+      // Small runs without a violation are not stored, and do not count.
+      const count = run ? runs.indexOf(run) + 1 : runs.length
+      yield [name, { backend, seed, isFound: run !== undefined, runs: count, tookS }]
     }
   }
 }

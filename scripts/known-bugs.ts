@@ -70,14 +70,13 @@ const describeLockstep = (name: string, { lockstep }: KnownBug): readonly string
 const runsOnVirtualTime = ({ parameters, lockstep }: KnownBug): boolean =>
   parameters.backend === 'lockstep' || lockstep?.recorded !== undefined
 
-const describeHunt = ({ hunted }: KnownBug): string => {
-  if (hunted === undefined) return 'not measured'
-  const { isFound, tookS, runs, backend } = hunted
-  const where = backend === 'lockstep' ? ' on virtual time' : ''
-  return isFound
-    ? `found by a default hunt (${tookS} s, run ${runs}${where})`
-    : `not found in ${tookS} s (${pluralize(runs, 'run')}${where})`
-}
+const describeHunt = ({ hunted = [] }: KnownBug): string =>
+  hunted
+    .map(({ isFound, tookS, runs, backend, seed }) => {
+      const how = `seed ${seed}${backend === 'lockstep' ? ' on virtual time' : ''}`
+      return `${isFound ? 'found after' : 'not found in'} ${tookS} s (${pluralize(runs, 'run')}, ${how})`
+    })
+    .join('; ') || 'not measured'
 
 const describeBug = ([name, bug]: ReplayedBug): readonly string[] => {
   const { title, system, schedule, recorded } = bug
@@ -123,13 +122,16 @@ export const describeKnownBugs = (): string => {
   )
   const quick = bugs.filter(([, { recorded }]) => recorded.affected.foundS! <= 60)
   const ordinary = bugs.filter(([, { schedule }]) => schedule === undefined)
-  const hunted = bugs.flatMap(([, bug]) => bug.hunted ?? [])
-  const found = hunted.filter(({ isFound }) => isFound)
+  const hunted = bugs.flatMap(([, bug]) => (bug.hunted ? [bug.hunted] : []))
+  const seeds = hunted.map(
+    (all) => new Set(all.flatMap(({ isFound, seed }) => (isFound ? seed : []))),
+  )
+  const countFound = (least: number): number => seeds.filter(({ size }) => size >= least).length
   return [
     `schism reproduces ${bugs.length} bugs, ${quick.length} of them within a minute of the first operation. ` +
       `Ordinary workloads find ${ordinary.length} without a plan. ` +
       `${bugs.filter(([, bug]) => runsOnVirtualTime(bug)).length} have been reproduced on virtual time. ` +
-      `[Default hunts](#default-hunts) have found ${found.length} of the ${hunted.length} that were measured.`,
+      `[Default hunts](#default-hunts) have found ${countFound(1)} of the ${hunted.length} that were measured, ${countFound(2)} of them with two seeds.`,
     '',
     ...formatTable(
       [

@@ -3,7 +3,7 @@
  * docs/reference/known-bugs.md, and `npm run acceptance` learns how many runs a bug needs. Needs Docker.
  *
  *   node scripts/measure-known-bugs.mjs [--runs 3] [--backend lockstep] NAME …
- *   node scripts/measure-known-bugs.mjs --hunt SECONDS [--backend lockstep] NAME …
+ *   node scripts/measure-known-bugs.mjs --hunt SECONDS [--seed 1] [--backend lockstep] NAME …
  *
  * Each bug runs on the affected version and, with the same seeds, on its control. Nothing is saved unless the bug shows and the
  * control is valid. `--hunt` replays nothing. It measures whether a default hunt of the affected version finds the bug in that time.
@@ -21,11 +21,12 @@ const { values, positionals: names } = parseArgs({
     runs: { type: 'string', default: '3' },
     backend: { type: 'string' },
     hunt: { type: 'string' },
+    seed: { type: 'string', default: '1' },
   },
 })
 const isLockstep = values.backend === 'lockstep'
 if (names.length === 0 || (values.backend && !isLockstep)) {
-  console.error('expected: [--runs N | --hunt SECONDS] [--backend lockstep] NAME …')
+  console.error('expected: [--runs N | --hunt SECONDS [--seed N]] [--backend lockstep] NAME …')
   process.exit(254)
 }
 
@@ -79,11 +80,18 @@ const describe = ({ violations, runs, problem }) =>
 
 if (values.hunt) {
   const bugs = new Map(names.map((name) => [name, readBug(name)]))
-  const hunts = huntKnownBugs(bugs, values.backend ?? 'docker', Number(values.hunt))
+  const hunts = huntKnownBugs(bugs, {
+    backend: values.backend ?? 'docker',
+    budgetS: Number(values.hunt),
+    seed: Number(values.seed),
+  })
   for await (const [name, hunted] of hunts) {
     const { isFound, runs, tookS } = hunted
     console.log(`${isFound ? 'found' : 'not found'}  ${name}: ${runs} runs, ${tookS} s`)
-    saveResults(name, { hunted: { on: today, ...hunted } })
+    const others = (readBug(name).hunted ?? []).filter(
+      ({ backend, seed }) => backend !== hunted.backend || seed !== hunted.seed,
+    )
+    saveResults(name, { hunted: [...others, { on: today, ...hunted }] })
   }
 }
 
