@@ -17,6 +17,7 @@ import { toFaultName } from '../run/schedule/short-form.ts'
 import { hideOptions } from '../run/secret-options.ts'
 import { findAbilities } from '../search/hunt/abilities.ts'
 import { type ChooserState, createGuidedChooser, withSweep } from '../search/hunt/choosers.ts'
+import { withContinuations } from '../search/hunt/continuations.ts'
 import { drawRun, generateSmallerRuns, type Hunt } from '../search/hunt/draw.ts'
 import type { RunChooser, SearchOptions } from '../search/hunt/search.ts'
 import type { SearchEffort } from '../search/minimize/finding.ts'
@@ -89,7 +90,9 @@ export const withHunt = async <T>(
         const isOpen = request.parameters.timeLimitS === undefined
         const chooser = createGuidedChooser(hunt, state, catalog, isOpen)
         // A number of runs means runs of the full length.
-        return maxRuns ? chooser : withSweep(chooser, { hunt, catalog, budgetMs: allMs }, state)
+        if (maxRuns) return chooser
+        const swept = withSweep(chooser, { hunt, catalog, budgetMs: allMs }, state)
+        return withContinuations(swept, hunt, catalog)
       },
       minimize: (violation, effort, limitMs) =>
         minimize(violation, {

@@ -110,6 +110,7 @@ export const createGuidedChooser = (
         guide.learn(run, activity ?? { situations: [] }, recording)
         state.guide = guide.memory
       },
+      describeRun: (seed, nodes) => guide.describeRun(seed, nodes),
       describeSystem: () => guide.knowledge.describe(),
     }
     return withRaceRuns(guided, hunt, () => takeSeed(state), catalog)

@@ -31,8 +31,8 @@ import { buildHuntTopology, drawRun, type Hunt, possibleFaults } from './draw.ts
 import { EventFaults } from './event-faults.ts'
 import { type FailoverTime, stretchEpisodes } from './failover.ts'
 import { Knowledge } from './knowledge.ts'
-import { generateRounds } from './rounds.ts'
-import { type ScenarioRequest, scenarios } from './scenarios.ts'
+import { generateRounds, isBusyRun, type RoundsRequest } from './rounds.ts'
+import { scenarios } from './scenarios.ts'
 import { withoutConflicts } from './schedules.ts'
 import { FaultSurvey } from './survey.ts'
 import { Variety } from './variety.ts'
@@ -116,7 +116,7 @@ export class CoverageGuide {
     const { counts, knowledge } = this
     const period = ROUNDS_EVERY[backends[this.hunt.backend].isDeterministic ? 'virtual' : 'real']
     const isDue = knowledge.isReplicated && counts.runs >= (period - 1) * (counts.rounds + 1)
-    const rounds = isDue ? this.planRounds(seed, counts.rounds++ === 0) : undefined
+    const rounds = isDue ? this.planRounds(seed, counts.rounds++) : undefined
     if (rounds !== undefined) return rounds
     counts.runs++
     if (this.survey.isOver) return this.planTurn(seed) ?? this.planRandom(seed)
@@ -134,9 +134,10 @@ export class CoverageGuide {
     const fresh = activity.situations.filter((situation) => !this.seen.has(situation))
     for (const situation of fresh) this.seen.add(situation)
     if (fresh.length > 0) this.parents.push(run)
+    const hadNoRecording = this.knowledge.needsRecording
     this.knowledge.learn(run, activity, recording)
     // A program that turns out to keep files gets further faults.
-    if (recording !== undefined) this.survey.isOver = false
+    if (hadNoRecording && !this.knowledge.needsRecording) this.survey.isOver = false
     this.events.learn(run, activity, this.catalog.faults)
   }
 
@@ -156,16 +157,13 @@ export class CoverageGuide {
     return this.stretch(isCapped ? { ...run, rate: Math.min(run.rate, MAX_VIRTUAL_RATE) } : run)
   }
 
-  private planRounds(seed: number, isFirst: boolean): RunRecord | undefined {
-    const { hunt } = this
-    const nodes = this.chooseSize(random(seed).fork('size'), isFirst ? [3] : [3, 3, 3, 3, 3, 5])
-    const seesMessages = testsProgram(hunt) && backends[hunt.backend].isDeterministic
-    const schedule = generateRounds(
-      { ...this.describeRun(seed, nodes), seesMessages, isEven: hasPerformanceGoals(hunt) },
-      isFirst,
-    )
+  private planRounds(seed: number, nth: number): RunRecord | undefined {
+    const nodes = this.chooseSize(random(seed).fork('size'), nth === 0 ? [3] : [3, 3, 3, 3, 3, 5])
+    const schedule = generateRounds(this.describeRun(seed, nodes), nth)
     if (schedule.episodes.length === 0) return undefined
-    return this.planWith(schedule, { workload: this.variety.chooseWorkload(), nodes, seed })
+    const run = this.planWith(schedule, { workload: this.variety.chooseWorkload(), nodes, seed })
+    const isFaster = isBusyRun(nth) && this.hunt.rate === undefined
+    return isFaster ? planRun({ ...run, rate: MAX_VIRTUAL_RATE }, this.catalog) : run
   }
 
   private planSurvey(seed: number): RunRecord | undefined {
@@ -233,7 +231,8 @@ export class CoverageGuide {
     return (timeLimitS - quietTimeS) * (this.isTimeLimitOpen ? this.failover.factor : 1)
   }
 
-  private describeRun(seed: number, nodes: number): ScenarioRequest {
+  /** What the schedule of a run may use, by all that the hunt has learned. */
+  describeRun(seed: number, nodes: number): RoundsRequest {
     const { hunt, system, catalog } = this
     const topology = buildHuntTopology(hunt, system, nodes)
     const faults = (hunt.faults ?? possibleFaults({ ...hunt, nodes }, system, catalog))
@@ -246,6 +245,8 @@ export class CoverageGuide {
       timeLimitS: this.faultTimeS,
       failoverS: this.failover.seconds,
       random: random(seed).fork('planned'),
+      seesMessages: testsProgram(hunt) && backends[hunt.backend].isDeterministic,
+      isEven: hasPerformanceGoals(hunt),
     }
   }
 

@@ -6,9 +6,10 @@
  *
  * - The *prelude*, if any, weakens the leader or its followers, so that the nodes' data differ.
  * - The *opening* takes the leader, a follower or all nodes away, for about one failover.
- * - The *follow-up*, if any, exploits that: it hits the same node at once or during its recovery, the new leader in its first moment,
- *   or the node that handles a rare message, such as a vote or a snapshot.
+ * - The *follow-up*, if any, exploits that: it hits the same node at once, before it returns or during its recovery, the new leader in
+ *   its first moment, or the node that handles a rare message, such as a vote or a snapshot.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
 import { EVENT_NODE, LAST_TARGETS } from '../../run/schedule/aim.ts'
@@ -54,6 +55,7 @@ const FOLLOW_UPS = [
 ]
 const MOMENTS = [
   'at once',
+  'before the return',
   'new leader',
   'new leader',
   'recovery',
@@ -80,6 +82,11 @@ export interface RoundsRequest extends ScenarioRequest {
   readonly isEven: boolean
 }
 
+interface RoundRequest extends RoundsRequest {
+  /** The node that takes the part of the leader. */
+  readonly focus?: string
+}
+
 /** The kinds of rounds in one run. */
 const KINDS = 4
 const PRELUDE_S = 0.4
@@ -91,10 +98,14 @@ const LATENCIES = [0, 0.005, 0.015, 0.015, 0.04]
 /** The least that the fault `slow` accepts. */
 const MIN_LATENCY_MS = 5
 
-const drawKind = (request: RoundsRequest): Kind | undefined => {
+/** @param others the run's other kinds. Each gets another opening, so that the rare ones also have their turn */
+const drawKind = (request: RoundRequest, others: readonly Kind[] = []): Kind | undefined => {
   const { random, topology, seesMessages } = request
   const canStrike = (strike: Strike): boolean => planStrike(strike, request).length > 0
-  const [openings, preludes] = [OPENINGS.filter(canStrike), PRELUDES.filter(canStrike)]
+  const preludes = PRELUDES.filter(canStrike)
+  const openings = OPENINGS.filter(canStrike).filter(
+    (strike) => !others.some(({ opening }) => isDeepStrictEqual(opening, strike)),
+  )
   if (openings.length === 0) return undefined
   const moments = MOMENTS.filter((moment) =>
     moment === 'new leader'
@@ -110,15 +121,30 @@ const drawKind = (request: RoundsRequest): Kind | undefined => {
   }
 }
 
-/** In a system without a leader, a random node takes its part. */
-const findTargets = (role: Role, { topology, random }: ScenarioRequest): Json => {
-  if (role === 'all') return role
-  if (topology.hasPrimaries) return role === 'follower' ? { role: 'followers', pick: 'one' } : role
-  const replicas = random.shuffle(listReplicas(topology.members))
-  return role === 'followers' ? replicas.slice(1) : replicas.slice(0, 1)
+const drawKinds = (request: RoundRequest): readonly Kind[] => {
+  const kinds: Kind[] = []
+  for (let tries = 0; tries < KINDS; tries++) {
+    const kind = drawKind(request, kinds)
+    if (kind !== undefined) kinds.push(kind)
+  }
+  return kinds
 }
 
-const planStrike = ({ fault, role, fields }: Strike, request: ScenarioRequest) =>
+/** In a system without a leader, a random node takes its part. It is the same for all faults of a round. */
+const withFocus = (request: RoundsRequest): RoundRequest => {
+  const { topology, random } = request
+  if (topology.hasPrimaries) return request
+  return { ...request, focus: random.pick(listReplicas(topology.members)) }
+}
+
+const findTargets = (role: Role, { topology, random, focus }: RoundRequest): Json => {
+  if (role === 'all') return role
+  if (focus === undefined) return role === 'follower' ? { role: 'followers', pick: 'one' } : role
+  const others = listReplicas(topology.members).filter((name) => name !== focus)
+  return { leader: [focus], follower: [random.pick(others)], followers: others }[role]
+}
+
+const planStrike = ({ fault, role, fields }: Strike, request: RoundRequest) =>
   planOneOf([fault], findTargets(role, request), request)
     .map(({ plan }) => ({ fault, plan: { ...(plan as object), ...fields } as Json }))
     .filter((episode) => isPossible(episode, request))
@@ -137,6 +163,8 @@ const placeFollowUp = (
     const end = Math.max(opening.at + 0.15, healed + random.pick([-0.3, 0.3]))
     return [span(opening.at + 0.05, end), LAST_TARGETS]
   }
+  if (moment === 'before the return')
+    return [span(Math.max(opening.at + 0.05, healed - 0.2), healed + 0.1), LAST_TARGETS]
   if (moment === 'recovery') {
     const start = healed + 0.4 * random.float() ** 2
     return [
@@ -202,7 +230,7 @@ const findOpeningS = ({ role }: Strike, { failoverS, random }: ScenarioRequest):
 const generateRound = (
   { prelude, opening, followUp, isHurried }: Kind,
   start: number,
-  request: ScenarioRequest,
+  request: RoundRequest,
 ) => {
   const { failoverS, random } = request
   const opened = start + (prelude ? PRELUDE_S : 0)
@@ -231,6 +259,17 @@ const generateRound = (
   }
 }
 
+/** Generates one round that begins at `startS`, and in which this node takes the part of the leader. */
+export const generateRoundAt = (
+  given: RoundsRequest,
+  focus: string,
+  startS: number,
+): readonly PlannedEpisode[] => {
+  const request = { ...given, focus }
+  const kind = drawKind(request)
+  return kind === undefined ? [] : generateRound(kind, startS, request).episodes
+}
+
 /** A restart clears a node's memory, and with it the harm that an earlier round has done there. So a third of the runs have none. */
 const drawFaults = ({ faults, random }: RoundsRequest): RoundsRequest['faults'] => {
   const harmless = [...faults].filter(([name, { acts }]) => acts === 'links' || name === 'pause')
@@ -244,17 +283,18 @@ const planLatency = (share: number, request: ScenarioRequest): readonly PlannedE
   return ms >= MIN_LATENCY_MS && isPossible(episode, request) ? [episode] : []
 }
 
+/** Every fourth run with rounds keeps its clients busy, so that logs grow until they are compacted. */
+export const isBusyRun = (nth: number): boolean => nth % 4 === 3
+
 /**
  * Generates the schedule of one run. It has no episodes if the faults or the time limit allow no round.
- * @param isFirst the first run only isolates one leader after another
+ * @param nth the number of such runs before it. The first run only isolates one leader after another
  */
-export const generateRounds = (given: RoundsRequest, isFirst: boolean): Schedule => {
+export const generateRounds = (given: RoundsRequest, nth: number): Schedule => {
   const request = { ...given, faults: drawFaults(given) }
   const { random, topology } = request
-  const rotation = isFirst && planStrike(ISOLATION, request).length > 0
-  const kinds = rotation
-    ? [{ opening: ISOLATION, isHurried: true }]
-    : times(KINDS, 0).flatMap(() => drawKind(request) ?? [])
+  const rotation = nth === 0 && planStrike(ISOLATION, withFocus(request)).length > 0
+  const kinds = rotation ? [{ opening: ISOLATION, isHurried: true }] : drawKinds(withFocus(request))
   if (kinds.length === 0) return { episodes: [] }
   const episodes: PlannedEpisode[] = []
   // The system elects its first leader meanwhile.
@@ -262,7 +302,7 @@ export const generateRounds = (given: RoundsRequest, isFirst: boolean): Schedule
     let start = Math.min(request.failoverS + 1, request.timeLimitS / 4), misses = 0;
     misses < 3;
   ) {
-    const round = generateRound(random.pick(kinds), start, request)
+    const round = generateRound(random.pick(kinds), start, withFocus(request))
     if (
       round.episodes.some(({ at = 0, for: length }) => at + length > request.timeLimitS) ||
       round.next > 2 * request.timeLimitS
@@ -275,7 +315,6 @@ export const generateRounds = (given: RoundsRequest, isFirst: boolean): Schedule
   }
   if (episodes.length === 0 || request.isEven) return { episodes }
   const latency = planLatency(rotation ? 0.015 : random.pick(LATENCIES), request)
-  // Some runs keep their clients busy, so that logs grow until they are compacted.
-  const hasBursts = topology.hasPrimaries && (rotation || random.int(1, 5) > 1)
+  const hasBursts = topology.hasPrimaries && !isBusyRun(nth)
   return { ...(hasBursts && { load: 'bursts' }), episodes: [...latency, ...episodes] }
 }

@@ -21,6 +21,7 @@ import {
 } from '../../executor/executor.ts'
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
 import type { UnitCoverage } from '../sweep/agenda.ts'
+import type { RoundsRequest } from './rounds.ts'
 
 /** Plans the runs of a search: see `choosers.ts`. */
 export interface RunChooser {
@@ -31,6 +32,8 @@ export interface RunChooser {
   isSystematic?(run: RunRecord): boolean
   /** Whether the result of the next run should have a recording. */
   needsRecording?(): boolean
+  /** What the schedule of a run on this many nodes may use, by all that the runs have shown. */
+  describeRun?(seed: number, nodes: number): RoundsRequest
   /** What the runs have shown about the system, as phrases. */
   describeSystem?(): readonly string[]
   measureSweep?(): readonly UnitCoverage[]
