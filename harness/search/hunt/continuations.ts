@@ -183,6 +183,8 @@ export const withContinuations = (others: RunChooser, hunt: Hunt, catalog: Catal
     if (moment === undefined) return
     runsToWait = FULL_RUNS.between
     const request = { ...describeRun(seed, moment.run.nodes), random: random(seed).fork('strikes') }
+    // A continuation calls in bursts around its faults, and so could miss a goal for latency or availability.
+    if (request.isEven) return
     for (const { way, run } of planContinuations(moment, request, { hunt, catalog })) {
       const goal = { unit: 'rare moment', place: moment.kind, way }
       agenda.add({
