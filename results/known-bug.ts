@@ -65,7 +65,7 @@ export const knownBug = z.strictObject({
     .strictObject({ fault: z.string().exactOptional(), summary: z.string().exactOptional() })
     .exactOptional(),
   recorded: recording.exactOptional(),
-  /** The results of `schism hunt SYSTEM --version AFFECTED --all` with one run at a time, and no other choice than the backend and the seed. */
+  /** The results of `schism hunt SYSTEM --version AFFECTED --all --jobs 1`, each with a backend and a seed. */
   hunted: z
     .array(
       z.strictObject({

@@ -34,8 +34,8 @@ export const showsBug = (run, bug) => {
 }
 
 /**
- * Hunts each affected version once, until all its bugs have shown, and yields `[name, result]` for each of its bugs. Skips the bugs that need the workload
- * `commands`, because only a plan can run it.
+ * Hunts each affected version once, until all its bugs have shown, and yields `[name, result]` for each of its bugs.
+ * Skips the bugs that need the workload `commands`, because only a plan can run it.
  * @param bugs name → known bug
  */
 export const huntKnownBugs = async function* (bugs, { backend, budgetS, seed }) {

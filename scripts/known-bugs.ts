@@ -131,7 +131,8 @@ export const describeKnownBugs = (): string => {
     `schism reproduces ${bugs.length} bugs, ${quick.length} of them within a minute of the first operation. ` +
       `Ordinary workloads find ${ordinary.length} without a plan. ` +
       `${bugs.filter(([, bug]) => runsOnVirtualTime(bug)).length} have been reproduced on virtual time. ` +
-      `[Default hunts](#default-hunts) have found ${countFound(1)} of the ${hunted.length} that were measured, ${countFound(2)} of them with two seeds.`,
+      `[Default hunts](#default-hunts) have found ${countFound(1)} of the ${hunted.length} that were measured, ` +
+      `${countFound(2)} of them with two seeds.`,
     '',
     ...formatTable(
       [
