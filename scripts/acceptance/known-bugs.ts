@@ -9,9 +9,9 @@ import { digest, root } from './sources.ts'
 const folder = join(root, 'corpus/known-bugs')
 const bugs = [...readKnownBugs(folder)]
 
-/** What the file says about the runs, without prose and statistics. */
+/** What the file says about the runs, without prose, statistics and what only hunts use. */
 const readInputs = (name: string): unknown => {
-  const { title, source, fixedIn, recorded, hunted, lockstep, ...inputs } = JSON.parse(
+  const { title, source, fixedIn, recorded, hunted, signature, lockstep, ...inputs } = JSON.parse(
     readFileSync(join(folder, `${name}.json`), 'utf8'),
   )
   return { ...inputs, lockstep: lockstep && { ...lockstep, recorded: undefined } }
