@@ -14,7 +14,7 @@ const ETCD_S = 4
 const ETCD = `test etcd --backend lockstep --nodes 3 -w register --faults none --time-limit ${ETCD_S} --seed 1`
 const RATES = { low: 10, high: 110 }
 
-const [program, other] = process.argv.slice(2)
+const [program, other] = process.argv.slice(3)
 if (program === undefined)
   throw new Error('usage: npm run bench -- failovers PROGRAM [OTHER_CHECKOUT]')
 
