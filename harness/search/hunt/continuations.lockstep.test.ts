@@ -45,7 +45,7 @@ const continueMoment = async (mode: string) => {
   const first = await execute(parent)
   const chooser = withContinuations({ ...guided, next: () => parent }, hunt, catalog)
   const results: RunResult[] = []
-  for (let turn = 0; turn < 20; turn++) {
+  for (let turn = 0; turn < 30; turn++) {
     const run = chooser.next()
     if (run === parent && results.length > 0) break
     expect(chooser.isSystematic!(run)).toBe(run !== parent)

@@ -18,7 +18,7 @@ import type { Fault } from '../../plugin/fault.ts'
 import { planRun } from '../../run/plan.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { Agenda, type Task } from '../sweep/agenda.ts'
-import { toEpisode, toPlannedCall } from '../sweep/script.ts'
+import { findEndOfFaults, toEpisode, toPlannedCall } from '../sweep/script.ts'
 import { listSweptFaults } from '../sweep/sweep.ts'
 import type { Hunt } from './draw.ts'
 import { isReplicated } from './knowledge.ts'
@@ -28,8 +28,11 @@ import { planOneOf, span } from './scenarios.ts'
 import { withoutConflicts } from './schedules.ts'
 import type { RunChooser } from './search.ts'
 
-/** The full runs before the first moment is continued, and between two moments. Continuations get about a third of the time. */
-const FULL_RUNS = { first: 8, between: 3 }
+/**
+ * The full runs before the first moment is continued, and between two moments. Continuations get about a tenth of the time, because full
+ * runs have found far more bugs.
+ */
+const FULL_RUNS = { first: 16, between: 10 }
 /** The continuations of one moment. */
 const WAYS = { points: 3, all: 7 }
 /** Points this close to a moment belong to it, s. A node needs several syncs to replace a file. */
@@ -42,9 +45,6 @@ const WORK_S = 0.8
 const BURST = { calls: 10, gapS: 0.02 }
 
 type Strike = { readonly way: string; readonly episodes: readonly PlannedEpisode[] }
-
-const findEnd = (episodes: readonly PlannedEpisode[]): number =>
-  Math.max(...episodes.map(({ at = 0, for: length }) => at + length))
 
 const listPointStrikes = (
   { recording, at, node }: Moment,
@@ -105,7 +105,10 @@ const cutEpisodes = (
       const conflicts = strike.filter(
         (one) => withoutConflicts([episode, one], catalog.faults).length === 1,
       )
-      const end = Math.min(findEnd(strike), ...conflicts.map((one) => one.at!))
+      const end = Math.min(
+        findEndOfFaults({ episodes: strike }),
+        ...conflicts.map((one) => one.at!),
+      )
       return at + length <= end ? episode : { ...episode, for: roundToTenthMs(end - at) }
     })
     .filter((episode) => episode.for > 0)
@@ -152,7 +155,7 @@ export const planContinuations = (
     if (strike.length === 0) return []
     const episodes = [...cutEpisodes(moment, strike, catalog), ...strike]
     const calls = [...planCalls(moment, strike, request.failoverS)]
-    const timeLimitS = Math.ceil(Math.max(findEnd(episodes), calls.at(-1)!.at) + 1)
+    const timeLimitS = Math.ceil(Math.max(findEndOfFaults({ episodes }), calls.at(-1)!.at) + 1)
     const schedule = { episodes, calls }
     try {
       return [

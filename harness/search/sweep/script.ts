@@ -46,7 +46,7 @@ export const toScript = ({ readyS, before, call, after }: CallSet): Script => {
   return { calls, after, episodes: [], fromS: roundToTenthMs(calls.at(-1)!.at - GAP_S / 5) }
 }
 
-export const findEndOfFaults = ({ episodes }: Script): number =>
+export const findEndOfFaults = ({ episodes }: Pick<Script, 'episodes'>): number =>
   Math.max(0, ...episodes.map(({ at = 0, for: length }) => at + length))
 
 /** @param endS the main phase lasts until then, so that faults can act until then. Later calls of the script are left out */
