@@ -4,6 +4,8 @@ import type { RecordedEvent } from '../plugin/recording.ts'
 export interface RunControls {
   /** The file that gets one line for each system call that the supervisor schedules. */
   readonly traceFile?: string
+  /** Whether the logs also get the nodes' packets and disk calls. A captured run takes the same steps as any other. */
+  readonly isCaptured?: boolean
   /** From this time on, the order of the threads and the fate of messages follow another seed. */
   readonly branch?: { readonly atNs: number; readonly seed: number }
   /** Gets what the supervisor sees, with its time in ns. A recorded run takes the same steps as any other. */

@@ -119,12 +119,14 @@ const makePattern = (): RegExp =>
     'g',
   )
 
-/** Replaces the known secrets in a text. The text never gets longer. */
-export const maskSecrets = (text: string): string => {
+export const replaceSecrets = (text: string, replace: (secret: string) => string): string => {
   if (spellings.size === 0) return text
   pattern ??= makePattern()
-  return text.replace(pattern, MASK)
+  return text.replace(pattern, replace)
 }
+
+/** Replaces the known secrets in a text. The text never gets longer. */
+export const maskSecrets = (text: string): string => replaceSecrets(text, () => MASK)
 
 // `process` is undefined when this module runs in a browser.
 addSecretVariables(globalThis.process?.env ?? {})

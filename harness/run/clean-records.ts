@@ -2,6 +2,7 @@
 import { constants, type FileHandle, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
+import { PCAP_FILE } from '../../results/report/message-lines.ts'
 import { cleanBytes, cleanText, mapStrings } from '../base/foreign-text.ts'
 import type { EventLog } from '../base/recorder.ts'
 import { maskSecrets } from '../base/secrets.ts'
@@ -31,7 +32,8 @@ const OVERLAP_BYTES = 2 ** 16
 export const cleanLogs = async (folder: string): Promise<void> => {
   const failures: unknown[] = []
   for (const entry of await readdir(folder, { withFileTypes: true })) {
-    if (!entry.isFile()) continue
+    // A capture of packets is binary, and was masked when it was written.
+    if (!entry.isFile() || entry.name === PCAP_FILE) continue
     const path = join(folder, entry.name)
     try {
       const file = await open(path, constants.O_RDWR | constants.O_NOFOLLOW)

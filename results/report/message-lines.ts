@@ -3,10 +3,16 @@
  *
  *     1.204113 n1 -> n2 (0.8 ms) AppendEntries {"term":2}
  *     1.204190 n1 -x n3 (partition) AppendEntries {"term":2}
+ *     1.204190 api -> db (0.214 ms, #7) COMMIT
+ *     1.204903 db -> api (0.187 ms, #7 back) COMMIT
  *     1.204190 n2 : disk append log {"term":2}
  */
 
 export const MESSAGE_LOG = 'messages.log'
+/** Beside the message log of a finding: that of the nearest run without a violation. Its first line says how that run differs. */
+export const PASSING_LOG = 'passing-messages.log'
+/** Beside the message log of real servers on virtual time: their packets, for Wireshark. */
+export const PCAP_FILE = 'traffic.pcap'
 
 export interface MessageLine {
   /** ns since the run began. */
@@ -15,7 +21,7 @@ export interface MessageLine {
   /** Undefined for an event within a node: it starts, prints a line, or writes to its disk. */
   readonly to: string | undefined
   readonly isLost: boolean
-  /** How long the message took, or why it was lost. */
+  /** How long the message took, or why it was lost. On TCP, the connection's number follows, and `back` if it goes to the opener. */
   readonly fate: string
   /** The message type, which is the first word of `text`. */
   readonly type: string
@@ -32,7 +38,7 @@ export const parseMessageLine = (text: string): MessageLine | undefined => {
   return { at: Number(at) * 1e9, from, to, isLost: arrow === 'x', fate, type, text: rest }
 }
 
-export const isClient = (name: string): boolean => /^c\d+$/.test(name)
+export const isClient = (name: string): boolean => /^c(\d+|lients)$/.test(name)
 
 /**
  * Returns a filter that drops repeated messages, such as heartbeats. A message is a repeat if it equals the previous message

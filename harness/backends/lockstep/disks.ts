@@ -52,13 +52,14 @@ export class LockstepDisks implements Disks {
     for (const name of names) if (this.refusals.has(name)) throw this.refusals.get(name)
   }
 
-  /** In a recorded run, the supervisor reports syncs and unsynced changes from now on. */
+  /** In a recorded or captured run, the supervisor reports on the disks from now on. */
   startRecording(): void {
-    const { supervisor, names, record } = this.nodes
-    if (record === undefined) return
-    listenToDisks(this.nodes, record)
-    for (const name of names)
-      if (!this.refusals.has(name)) supervisor.send('record_disk', { node: this.find(name) })
+    const { supervisor, names, record, capture } = this.nodes
+    if (record !== undefined) listenToDisks(this.nodes, record)
+    for (const name of names.filter((one) => !this.refusals.has(one))) {
+      if (record !== undefined) supervisor.send('record_disk', { node: this.find(name) })
+      capture?.addDisk(this.find(name))
+    }
   }
 
   readonly list = refuseFiles

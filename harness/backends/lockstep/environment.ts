@@ -13,6 +13,7 @@ import type {
 import type { RunControls } from '../controls.ts'
 import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
+import { Capture } from './capture/capture.ts'
 import { CodeWatch } from './code/watch.ts'
 import { Differences } from './differences.ts'
 import type { Journal } from './journal.ts'
@@ -44,6 +45,8 @@ export interface Lockstep {
   readonly contact: ContactMonitor
   /** Undefined unless the run is recorded. */
   readonly record: RunControls['record']
+  /** Undefined unless the run is captured. The cluster must call `attach`. */
+  readonly capture: Capture | undefined
   /** The cluster must call `watch` before any process tree starts. */
   readonly code: CodeWatch
   /** Ends the run without a verdict. @param reason a sentence about what the supervisor cannot run */
@@ -98,7 +101,9 @@ export const lockstepEnvironment = async (
         void (branch && clock.at(branch.atNs, () => listener(branch.seed)))
       onBranch((other) => supervisor.reseed(other))
       const code = new CodeWatch(supervisor, clock, controls)
-      const lockstep = { clock, supervisor, diskRules, contact, record, code, giveUp, onBranch }
+      const capture = controls.isCaptured ? new Capture(supervisor) : undefined
+      const watchers = { record, capture, code }
+      const lockstep = { clock, supervisor, diskRules, contact, ...watchers, giveUp, onBranch }
       const watched = code.attach(differences.attach(createCluster(lockstep, request)))
       const cluster = markWhenReady(watched, supervisor)
       if (stop)

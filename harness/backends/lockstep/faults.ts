@@ -29,8 +29,8 @@ export interface SupervisedFaults {
 
 /**
  * Call it before any process tree has run. The cluster must call `disks.writeBack` when it wipes a node, and must not report the exit
- * that follows `TreeListener.onCrash`. Disks and breakpoints are absent unless a fault needs them or the run is recorded,
- * because they slow writes down.
+ * that follows `TreeListener.onCrash`. Disks and breakpoints are absent unless a fault needs them or the run is recorded or
+ * captured, because they slow writes down.
  */
 export const createSupervisedFaults = (
   nodes: SupervisedNodes,
@@ -41,7 +41,7 @@ export const createSupervisedFaults = (
   const onDisks = Object.values(needs).filter((abilities) =>
     abilities.some((ability) => DISK_ABILITIES.includes(ability)),
   )
-  if (onDisks.length === 0 && nodes.record === undefined) return { clocks, preemption }
+  if (onDisks.length === 0 && !nodes.record && !nodes.capture) return { clocks, preemption }
   const chance = random(seed).fork('power')
   const disks = new LockstepDisks(nodes, locateData, chance)
   // Some faults check only their own targets, so that they can hit the one service of an application that has a volume.

@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { RunControls } from '../controls.ts'
+import type { Capture } from './capture/capture.ts'
 import type { Supervisor } from './supervisor.ts'
 
 /** What a sync promises, in the order of `supervisor/faults.h`. */
@@ -15,6 +16,8 @@ export interface SupervisedNodes {
   readonly diskRules: DiskRules
   /** Undefined unless the run is recorded. */
   readonly record?: RunControls['record']
+  /** Undefined unless the run is captured. */
+  readonly capture?: Capture | undefined
   /** The process trees of a node must start with the index of its name as their `node`. */
   readonly names: readonly string[]
   readonly processes: Pick<Processes, 'state'>

@@ -77,7 +77,8 @@ const createCluster = (
     faults.disks?.writeBack(wiped)
     return processes.wipe(wiped)
   }
-  return { ...cluster, ...faults, processes: { ...processes, wipe } }
+  const whole = { ...cluster, ...faults, processes: { ...processes, wipe } }
+  return lockstep.capture?.attach(whole, names) ?? whole
 }
 
 class LockstepHost implements ProgramHost {

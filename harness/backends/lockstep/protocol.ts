@@ -91,6 +91,8 @@ export const COMMANDS = {
   },
   clear_breakpoint: NODE,
   record_disk: NODE,
+  capture_packets: {},
+  capture_disk: NODE,
 } as const satisfies Record<string, Fields>
 
 /** The arguments of each question, and its answer. */
@@ -140,6 +142,18 @@ export const EVENTS = {
   sync: { node: 'integer', call: 'text', file: 'text', changes: 'bytes' },
   unsynced: { node: 'integer', changes: 'bytes' },
   boot: { node: 'integer', followsBreakpoint: 'flag' },
+  packet: {
+    connection: 'integer',
+    isFromOpener: 'flag',
+    from: 'integer',
+    fromPort: 'integer',
+    to: 'integer',
+    toPort: 'integer',
+    sentAt: 'integer',
+    loss: 'text',
+    bytes: 'bytes',
+  },
+  disk_call: { node: 'integer', action: 'text', file: 'text', detail: 'text', bytes: 'bytes' },
 } as const satisfies Record<string, Fields>
 
 export type Command = keyof typeof COMMANDS

@@ -10,6 +10,12 @@ const LINE_CHARACTERS = 2000
 /** Lines are kept in buffers of this size, which need a fraction of the memory of strings. */
 const CHUNK_CHARACTERS = 2 ** 16
 
+/** @param at ns since the run began */
+export const formatMessageLine = (at: number, text: string): string => {
+  const short = text.length > LINE_CHARACTERS ? `${text.slice(0, LINE_CHARACTERS)}…` : text
+  return `${(at / 1e9).toFixed(6)} ${short.replaceAll('\n', ' ')}\n`
+}
+
 export class MessageLog {
   private readonly chunks: Buffer[] = []
   private open = ''
@@ -54,7 +60,6 @@ export class MessageLog {
   }
 
   private format(text: string): string {
-    const short = text.length > LINE_CHARACTERS ? `${text.slice(0, LINE_CHARACTERS)}…` : text
-    return `${(this.clock.now() / 1e9).toFixed(6)} ${short.replaceAll('\n', ' ')}\n`
+    return formatMessageLine(this.clock.now(), text)
   }
 }

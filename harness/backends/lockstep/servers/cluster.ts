@@ -109,9 +109,15 @@ class ServerCluster {
   }
 
   describeWithAssertions(): RunningCluster {
-    return this.assertions.attach(this.describe(), async () => {
+    const cluster = this.describe()
+    const captured = this.lockstep.capture?.attach(cluster, this.jailNames) ?? cluster
+    return this.assertions.attach(captured, async () => {
       await Promise.all(this.all.map(({ name, jail }) => this.readAssertions(name, jail)))
     })
+  }
+
+  private get jailNames(): readonly string[] {
+    return [...this.all.map(({ name }) => name), CLIENTS]
   }
 
   private async readAssertions(node: string, { root }: Jail): Promise<void> {
@@ -127,8 +133,7 @@ class ServerCluster {
     const { all, nodes, helpers, clients, listeners } = this
     const { supervisor, clock, contact } = this.lockstep
     const { system } = this.request
-    const jails = [...all.map(({ name }) => name), CLIENTS]
-    const links = new Links(supervisor, clock, jails)
+    const links = new Links(supervisor, clock, this.jailNames)
     return {
       nodes: nodes.map(({ plan }) => toClusterNode(plan.peer)),
       helpers: helpers.map(({ plan }) => toClusterNode(plan.peer)),
@@ -143,7 +148,7 @@ class ServerCluster {
       network: links,
       traffic: links.traffic,
       readLink: (link) => links.readUse(link),
-      requests: new SupervisedRequests(this.lockstep, jails),
+      requests: new SupervisedRequests(this.lockstep, this.jailNames),
       processes: this.processes,
       ...this.faults,
       logs: {

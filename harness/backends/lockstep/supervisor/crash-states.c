@@ -104,7 +104,8 @@ static void print_path(Bytes *text, const Disk *disk, const DataFile *file, cons
     if ((unsigned char)*at < ' ') *at = '?';
 }
 
-static void print_action(Bytes *text, const Disk *disk, const Change *change) {
+/* Adds three columns: the action, the path, and the page or size or new path. */
+void print_action(Bytes *text, const Disk *disk, const Change *change) {
   const Entry *from = change->entries, *to = from + 1;
   if (change->kind != NAMING) {
     print(text, change->kind == WRITE ? "write" : "resize");

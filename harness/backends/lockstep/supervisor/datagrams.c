@@ -21,9 +21,9 @@ typedef struct {
 
 typedef struct Datagram {
   struct Datagram *next;
-  const Node *receiver;
+  const Node *sender, *receiver;
   Link *link;
-  long due;
+  long sent_at, due;
   Message message;
   char data[];
 } Datagram;
@@ -74,7 +74,7 @@ static void enqueue(const Node *sender, const Node *receiver, Message message) {
   count_message(sender, receiver);
   for (int copies = count_copies(link); copies > 0 && datagram_count < MAX_DATAGRAMS; copies--) {
     Datagram *datagram = resize(NULL, sizeof *datagram + message.size), **place = &datagrams;
-    *datagram = (Datagram){NULL, receiver, link, now() + draw_latency(link), message};
+    *datagram = (Datagram){NULL, sender, receiver, link, now(), now() + draw_latency(link), message};
     datagram->message.data = memcpy(datagram->data, message.data, message.size);
     while (*place && (*place)->due <= datagram->due) place = &(*place)->next;
     datagram->next = *place;
@@ -92,7 +92,14 @@ long move_datagrams(void) {
       continue;
     }
     if (datagram->due > now()) return datagram->due;
-    if (admit_packet(datagram->link)) deliver(datagram->receiver, datagram->message);
+    Message message = datagram->message;
+    bool is_admitted = admit_packet(datagram->link);
+    if (is_admitted) deliver(datagram->receiver, message);
+    capture_packet((CapturedPacket){.from = {datagram->sender, message.from.port},
+                                    .to = {datagram->receiver, message.to.port},
+                                    .sent_at = datagram->sent_at,
+                                    .loss = is_admitted ? NULL : "dropped by a fault",
+                                    .bytes = {datagram->data, message.size}});
     *place = datagram->next;
     datagram_count--;
     free(datagram);

@@ -141,6 +141,7 @@ long begin_sync(Disk *disk, int fd, long *bytes) {
 }
 
 void end_sync(Disk *disk, int fd, long last_change) {
+  capture_sync(disk, fd);
   sync_file(&disk->log, find_data_file(&disk->log, fd), last_change);
 }
 
@@ -165,8 +166,9 @@ static void handle_disk_sync(Thread *thread, Disk *disk, Handler *handle) {
   if (!admit_call(thread, disk, 0) || !transfer(thread, disk, thread->faults.bytes)) return;
   handle(thread);
   if (thread->is_in_call || stop_at_end_of_sync(thread, file ? file->copy : -1)) return;
-  if (file) end_sync(disk, file->copy, thread->faults.last_change);
-  else if (call == SYS_msync) sync_mapped_range(thread, &disk->log, true);
+  if (file) return end_sync(disk, file->copy, thread->faults.last_change);
+  capture_sync(disk, -1);
+  if (call == SYS_msync) sync_mapped_range(thread, &disk->log, true);
   else sync_all(&disk->log, thread->faults.last_change);
 }
 
@@ -241,9 +243,10 @@ static bool admit_file_call(Thread *thread, Disk *disk, const Target *file) {
            admit_resize(thread, disk, file, size, earlier(0, size - file->file.st_size));
   }
   int flags = call == SYS_pwritev2 ? argument(thread, 5) : 0;
-  return admit_write(
-      thread, disk,
-      describe_write(file->copy, find_position(thread), measure_buffers(thread), flags));
+  Write write = describe_write(file->copy, find_position(thread), measure_buffers(thread), flags);
+  if (!admit_write(thread, disk, write)) return false;
+  capture_write(thread, disk, write);
+  return true;
 }
 
 /* The filter traps only shared mappings. */

@@ -106,6 +106,8 @@ typedef struct {
   long busy_until; /* when the syncs so far are done, at that rate */
   Bytes last_loss; /* describes the last power failure, if a plan has chosen its state */
 
+  bool is_captured; /* see capture.c */
+
   /* For disk-events.c. */
   bool is_recorded;
   bool has_run;      /* since the last report */
@@ -135,7 +137,13 @@ void end_sync(Disk *disk, int fd, long last_change);
 bool is_sync_call(const Thread *thread);
 void handle_on_disk(Thread *thread, Disk *disk, Handler *handle);
 
+/* capture.c; network.h has the rest */
+void capture_write(Thread *thread, const Disk *disk, Write write);
+void capture_sync(const Disk *disk, int fd);
+void capture_change(const Unsynced *log, const Change *change);
+
 /* crash-states.c */
+void print_action(Bytes *text, const Disk *disk, const Change *change);
 void describe_unsynced(Bytes *text, const Disk *disk);
 Loss cut_power_keeping(Disk *disk, const char *list);
 

@@ -27,7 +27,7 @@
 typedef struct Packet {
   struct Packet *next;
   enum { DATA, CLOSE, RESET } kind;
-  long due;
+  long sent_at, due;
   long holder; /* as in `Fate` */
   size_t size, sent;
   char data[];
@@ -87,7 +87,7 @@ int find_server_port(const Node *client, int port) {
 
 static void add_packet(Stream *stream, int kind, const char *data, size_t size) {
   Packet *packet = resize(NULL, sizeof *packet + size);
-  *packet = (Packet){.kind = kind, .due = now() + draw_latency(stream->link), .size = size};
+  *packet = (Packet){.kind = kind, .sent_at = now(), .due = now() + draw_latency(stream->link), .size = size};
   memcpy(packet->data, data, size);
   if (stream->first) stream->last->next = packet;
   else stream->first = packet;
@@ -102,6 +102,27 @@ static void remove_packet(Stream *stream) {
   stream->size -= packet->size;
   stream->retry_timeout = stream->stuck_since = 0;
   free(packet);
+}
+
+/* Reports the stream's first packet, which has arrived or is lost for this reason. */
+static void report_packet(const Connection *connection, const Stream *stream, const char *loss) {
+  Packet *packet = stream->first;
+  bool is_from_opener = stream == connection->streams;
+  /* A connection gets its number with its first data. */
+  if (packet->kind == CLOSE || !connection->dialogue.number) return;
+  if (packet->kind == RESET && packet->size > 0) loss = "dropped by a fault";
+  capture_packet((CapturedPacket){connection->dialogue.number,
+                                  is_from_opener,
+                                  stream->from,
+                                  connection->streams[is_from_opener].from,
+                                  packet->sent_at,
+                                  loss,
+                                  {packet->data, packet->size}});
+}
+
+static void drop_packets(const Connection *connection, Stream *stream, const char *reason) {
+  for (; stream->first; remove_packet(stream))
+    if (stream->first->size > 0) report_packet(connection, stream, reason);
 }
 
 static void add_data(Connection *connection, Stream *stream, const char *data, size_t size) {
@@ -149,6 +170,8 @@ static void deliver_packet(Connection *connection, Stream *stream, Stream *rever
     else reverse->is_full = packet->sent < packet->size;
     if (reverse->is_full) return;
   }
+  bool is_refused = packet->kind == DATA && packet->sent < packet->size;
+  report_packet(connection, stream, is_refused ? "the receiver has closed" : NULL);
   remove_packet(stream);
 }
 
@@ -171,7 +194,7 @@ static long deliver_packets(Connection *connection, Stream *stream, Stream *reve
 }
 
 /* Ends the connection for a sender that has waited too long. Returns when that is due. */
-static long watch_patience(Stream *stream, const Stream *reverse) {
+static long watch_patience(const Connection *connection, Stream *stream, const Stream *reverse) {
   bool is_cut_off = stream->link->is_cut || reverse->link->is_cut;
   if (is_cut_off && !stream->stuck_since && !stream->silent_since)
     stream->patience = read_patience(stream->from);
@@ -183,7 +206,7 @@ static long watch_patience(Stream *stream, const Stream *reverse) {
   if (deadline > now()) return earlier(deadline, NEVER);
   time_out(stream->from);
   /* The peer learns of it when the link lets a packet through again. */
-  while (stream->first) remove_packet(stream);
+  drop_packets(connection, stream, "timed out");
   add_packet(stream, RESET, "", 0);
   stream->was_reset = true;
   return now();
@@ -196,7 +219,7 @@ static void close_connection(Connection *connection) {
     setsockopt(socket, SOL_SOCKET, SO_LINGER, &abort, sizeof abort);
     epoll_ctl(events, EPOLL_CTL_DEL, socket, NULL);
     close(socket);
-    while (stream->first) remove_packet(stream);
+    drop_packets(connection, stream, "the connection has ended");
   }
   free(connection);
 }
@@ -226,7 +249,7 @@ long move_packets(void) {
     for (int i = 0; i < 2; i++) {
       collect_packets(connection, &streams[i]);
       next = earlier(next, deliver_packets(connection, &streams[i], &streams[1 - i]));
-      next = earlier(next, watch_patience(&streams[i], &streams[1 - i]));
+      next = earlier(next, watch_patience(connection, &streams[i], &streams[1 - i]));
       /* The window has opened again, and no thread may be running to cause another visit. */
       if (streams[i].has_news && !streams[i].was_reset && streams[i].size < WINDOW) next = now();
     }

@@ -87,6 +87,17 @@ long move_packets(void);
 void release_link(Link *link);
 const char *list_connections(const Node *client, const Node *server, bool resets);
 
+/* capture.c */
+typedef struct {
+  long connection; /* 0 for a datagram */
+  bool is_from_opener;
+  Side from, to;
+  long sent_at;
+  const char *loss; /* why it is lost, or NULL */
+  Bytes bytes;
+} CapturedPacket;
+void capture_packet(CapturedPacket packet);
+
 /* words.c */
 typedef struct {
   char text[112];

@@ -198,6 +198,7 @@ static void add_change(Unsynced *log, Change change) {
   if (!log->changes) log->changes = resize(NULL, MAX_CHANGES * sizeof change);
   change.number = ++log->last_number;
   change.time = now();
+  capture_change(log, &change);
   log->changes[log->count++] = change;
   log->old_bytes += change.old.size;
   while (log->count > 1 && (log->count == MAX_CHANGES || log->old_bytes > MAX_OLD_BYTES ||

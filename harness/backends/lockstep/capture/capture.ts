@@ -1,0 +1,99 @@
+/**
+ * Keeps what the nodes of a run send to each other and what they do to their disks (`supervisor/capture.c`). It saves that as lines of
+ * the message log, and as a file for Wireshark.
+ */
+import { existsSync } from 'node:fs'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { MESSAGE_LOG, PCAP_FILE } from '../../../../results/report/message-lines.ts'
+import type { RunningCluster } from '../../cluster.ts'
+import { formatMessageLine } from '../../shared/message-log.ts'
+import type { EventFields } from '../protocol.ts'
+import type { Supervisor } from '../supervisor.ts'
+import { maskPacket } from './masking.ts'
+import { formatPcap } from './pcap.ts'
+import { toReadable } from './readable.ts'
+
+/** `at` is the time at which it has arrived or was given up, in ns. */
+export type Packet = EventFields<'packet'> & { readonly at: number }
+type DiskCall = EventFields<'disk_call'> & { readonly at: number }
+
+/** The capture ends at this size, so that a long run cannot fill schism's memory. */
+const MAX_BYTES = 2 ** 27
+/** About what the objects of one event take. */
+const EVENT_BYTES = 300
+
+const describeDiskCall = ({ action, file, detail, bytes }: DiskCall): string => {
+  const name = file || (action === 'sync' ? 'all files' : 'the data folder')
+  if (action !== 'write') return `${action} ${name}${detail && ` to ${detail}`}`
+  const content = toReadable(maskPacket(bytes), '')
+  return `write ${name}, ${detail}${content && `: ${content}`}`
+}
+
+export class Capture {
+  private readonly packets: Packet[] = []
+  private readonly diskCalls: DiskCall[] = []
+  private bytes = 0
+  private fullAt: number | undefined
+
+  constructor(private readonly supervisor: Pick<Supervisor, 'send' | 'listen'>) {
+    supervisor.send('capture_packets', {})
+    supervisor.listen('packet', (packet, at) => this.keep(this.packets, { ...packet, at }))
+    supervisor.listen('disk_call', (call, at) => this.keep(this.diskCalls, { ...call, at }))
+  }
+
+  /** Captures the disk of the node with this index from now on. The node must have one (`add_disk`). */
+  addDisk(node: number): void {
+    this.supervisor.send('capture_disk', { node })
+  }
+
+  /** Makes the cluster save the capture with its logs. @param names the nodes in the order of their indexes */
+  attach(cluster: RunningCluster, names: readonly string[]): RunningCluster {
+    return {
+      ...cluster,
+      saveLogs: async (folder) => {
+        await cluster.saveLogs(folder)
+        await this.save(folder, names)
+      },
+    }
+  }
+
+  private keep<T extends Packet | DiskCall>(list: T[], event: T): void {
+    this.bytes += EVENT_BYTES + event.bytes.length
+    if (this.bytes > MAX_BYTES) this.fullAt ??= event.at
+    // The bytes are a view of a whole batch, which must not stay in memory.
+    else list.push({ ...event, bytes: Buffer.from(event.bytes) })
+  }
+
+  private async save(folder: string, names: readonly string[]): Promise<void> {
+    await mkdir(folder, { recursive: true })
+    const { describePackets } = await import('./protocols.ts')
+    const packets = this.packets.map((one) => ({ ...one, bytes: maskPacket(one.bytes) }))
+    const path = join(folder, MESSAGE_LOG)
+    // schism routes the messages of a Maelstrom program itself, and has already logged them.
+    const routed = existsSync(path) ? (await readFile(path, 'utf8')).split(/(?<=\n)/) : []
+    const lines = [
+      ...routed,
+      ...describePackets(packets).map(({ packet, text }) => formatPacket(packet, text, names)),
+      ...this.diskCalls.map((call) =>
+        formatMessageLine(call.at, `${names[call.node]} : disk ${describeDiskCall(call)}`),
+      ),
+      ...(this.fullAt === undefined
+        ? []
+        : [formatMessageLine(this.fullAt, 'schism : note the capture is full and ends here')]),
+    ]
+    const timed = lines.map((line) => ({ line, seconds: Number.parseFloat(line) }))
+    timed.sort((a, b) => a.seconds - b.seconds)
+    await writeFile(path, timed.map(({ line }) => line).join(''))
+    if (packets.length > 0) await writeFile(join(folder, PCAP_FILE), formatPcap(packets))
+  }
+}
+
+/** A lost packet is listed at the time at which it was sent, because TCP may give it up only minutes later. */
+const formatPacket = (packet: Packet, text: string, names: readonly string[]): string => {
+  const { connection, isFromOpener, from, to, at, sentAt, loss } = packet
+  const fate = loss || `${((at - sentAt) / 1e6).toFixed(3)} ms`
+  const way = `${names[from]} ${loss ? '-x' : '->'} ${names[to]}`
+  const details = connection === 0 ? fate : `${fate}, #${connection}${isFromOpener ? '' : ' back'}`
+  return formatMessageLine(loss ? sentAt : at, `${way} (${details}) ${text}`)
+}

@@ -1,0 +1,38 @@
+/** HTTP/1, as in `POST /orders idempotency-key: 7 {"amount":5}` and `201 Created {"id":1}`. */
+import { HTTPParser } from 'http-parser-js'
+import type { Protocol } from './protocols.ts'
+import { toReadable } from './readable.ts'
+
+/** Headers that libraries add, and that say nothing about the application. */
+const ROUTINE =
+  /^(host|date|server|user-agent|connection|keep-alive|transfer-encoding|vary|etag|x-powered-by|(accept|content|sec|access-control)(-.*)?)$/i
+
+/** What `onHeadersComplete` returns for a message that has no body, whatever its headers say. */
+const SKIP_BODY = 1
+
+const listHeaders = (flat: readonly string[]): readonly string[] =>
+  flat.flatMap((name, at) => (at % 2 === 1 || ROUTINE.test(name) ? [] : `${name}: ${flat[at + 1]}`))
+
+export const http: Protocol = {
+  matches: (first) => /^[A-Z]{3,10} \S+ HTTP\/1\.[01]\r\n/.test(first.toString('latin1', 0, 8192)),
+  open: (say) => {
+    const methods: string[] = []
+    const [requests, answers] = [new HTTPParser('REQUEST'), new HTTPParser('RESPONSE')]
+    requests[HTTPParser.kOnHeadersComplete] = ({ method, url, headers }) => {
+      methods.push(HTTPParser.methods[method]!)
+      say([methods.at(-1), url, ...listHeaders(headers)].join(' '))
+    }
+    answers[HTTPParser.kOnHeadersComplete] = ({ statusCode, statusMessage, headers }) => {
+      say([statusCode, statusMessage, ...listHeaders(headers)].join(' '))
+      return statusCode >= 200 && methods.shift() === 'HEAD' ? SKIP_BODY : undefined
+    }
+    const toReader = (parser: typeof requests) => {
+      parser[HTTPParser.kOnBody] = (chunk, start, length) =>
+        say(toReadable(chunk.subarray(start, start + length)))
+      return (bytes: Buffer): void => {
+        if (parser.execute(bytes) !== bytes.length) throw new Error('expected HTTP')
+      }
+    }
+    return { request: toReader(requests), answer: toReader(answers) }
+  },
+}

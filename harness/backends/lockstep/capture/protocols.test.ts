@@ -1,0 +1,161 @@
+import fc from 'fast-check'
+import { serialize } from 'pg-protocol'
+import { describe, expect, test } from 'vitest'
+import { addSecret } from '../../../base/secrets.ts'
+import type { Packet } from './capture.ts'
+import { maskPacket } from './masking.ts'
+import { formatPcap } from './pcap.ts'
+import { describePackets } from './protocols.ts'
+
+type Part = readonly [way: '>' | '<', bytes: string | Buffer]
+
+const toPacket = ([way, bytes]: Part): Packet => ({
+  ...{ connection: 1, isFromOpener: way === '>', loss: '', sentAt: 0, at: 1_500_000_000 },
+  ...(way === '>'
+    ? { from: 0, fromPort: 40_000, to: 1, toPort: 80 }
+    : { from: 1, fromPort: 80, to: 0, toPort: 40_000 }),
+  bytes: maskPacket(Buffer.from(bytes)),
+})
+
+const read = (...parts: readonly Part[]): readonly string[] =>
+  describePackets(parts.map(toPacket)).map(({ text }) => text)
+
+const fromServer = (type: string, ...body: readonly (string | readonly number[])[]): Buffer => {
+  const bytes = Buffer.concat(body.map((part) => Buffer.from(part as string)))
+  return Buffer.concat([Buffer.from(type), Buffer.from([0, 0, 0, bytes.length + 4]), bytes])
+}
+
+const postgres: readonly Part[] = [
+  ['>', serialize.requestSsl()],
+  ['<', 'N'],
+  ['>', serialize.startup({ user: 'app' })],
+  ['>', serialize.parse({ name: 'q', text: 'SELECT id\n  FROM t WHERE k = $1' })],
+  ['>', serialize.bind({ statement: 'q', values: ['a', null, Buffer.from([0, 0, 1, 2])] })],
+  ['<', fromServer('T', [0, 1], 'id\0', Array(18).fill(0))],
+  ['<', Buffer.concat([fromServer('D', [0, 1, 0, 0, 0, 2], '17'), fromServer('C', 'SELECT 1\0')])],
+  ['>', serialize.query('COMMIT')],
+  ['<', fromServer('E', 'C40001\0Mcould not serialize\0\0')],
+]
+
+describe('a connection is readable', () => {
+  test('with HTTP, without the routine headers', () => {
+    const request =
+      'POST /orders HTTP/1.1\r\nHost: api\r\nIdempotency-Key: 7\r\nContent-Length: 8\r\n\r\n{"n":\n5}'
+    expect(
+      read(
+        ['>', request],
+        ['<', 'HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n'],
+        ['>', 'HEAD / HTTP/1.1\r\n\r\nGET /a HTTP/1.1\r\n\r\n'],
+        [
+          '<',
+          'HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\nHTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n',
+        ],
+        ['<', ''],
+      ),
+    ).toEqual([
+      'POST /orders Idempotency-Key: 7 {"n": 5}',
+      '201 Created {}',
+      'HEAD / GET /a',
+      '200 OK 404 Not Found',
+      'resets the connection',
+    ])
+  })
+
+  test('with PostgreSQL', () => {
+    expect(read(...postgres)).toEqual([
+      'connects',
+      'SELECT id FROM t WHERE k = $1 [a, NULL, 258]',
+      '{id: 17} SELECT 1',
+      'COMMIT',
+      'ERROR 40001 could not serialize',
+    ])
+  })
+
+  test('however its messages are split into packets', () => {
+    const bytewise = postgres
+      .slice(3)
+      .flatMap(([way, bytes]) =>
+        [...Buffer.from(bytes)].map((byte): Part => [way, Buffer.of(byte)]),
+      )
+    expect(read(...postgres.slice(0, 3), ...bytewise).join(' ')).toBe(read(...postgres).join(' '))
+  })
+
+  test('with Redis', () => {
+    const set = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$2\r\n20\r\n'
+    expect(read(['>', set], ['<', '+OK\r\n*2\r\n:1\r\n$-1\r\n-ERR no\r\n'])).toEqual([
+      'SET k 20',
+      'OK [1, nil] ERR no',
+    ])
+  })
+
+  test('as strings, if its protocol is unknown or changes', () => {
+    expect(read(['>', '\0\u0003put\u0001key-7\0'], ['<', '\0\u0001'])).toEqual([
+      'put · key-7',
+      '2 bytes',
+    ])
+    expect(read(postgres[0]!, ['<', 'S'], ['>', Buffer.of(22, 3, 1, 0, 0)])).toEqual([
+      'S',
+      '5 encrypted bytes',
+    ])
+  })
+})
+
+test('no bytes make a protocol throw', () => {
+  const starts = fc.constantFrom<readonly Part[]>(
+    postgres,
+    [['>', 'GET / HTTP/1.1\r\n\r\n']],
+    [['>', '*1\r\n$1\r\na\r\n']],
+  )
+  const noise = fc.array(
+    fc.tuple(
+      fc.constantFrom('>', '<'),
+      fc.uint8Array().map((bytes) => Buffer.from(bytes)),
+    ),
+  )
+  fc.assert(fc.property(starts, noise, (start, rest) => void read(...start, ...rest)))
+})
+
+test.each<[string, string | Buffer]>([
+  ['a header', 'GET / HTTP/1.1\r\nAuthorization: Bearer hunter-22\r\n\r\n'],
+  ['a cookie', 'HTTP/1.1 200 OK\r\nSet-Cookie: id=hunter-22\r\n\r\n'],
+  ['a query', 'GET /?a=1&api_key=hunter-22 HTTP/1.1\r\n\r\n'],
+  ['JSON', '{"user": "a", "password": "hunter-22"}'],
+  ['Redis', '*3\r\n$4\r\nAUTH\r\n$3\r\napp\r\n$9\r\nhunter-22\r\n'],
+  ['PostgreSQL', serialize.password('hunter-22')],
+  ['any bytes, if schism knows it', '\0\u0001known-hunter-22\0'],
+])('a secret in %s is masked, and keeps its length', (_, text) => {
+  addSecret('known-hunter-22')
+  const masked = maskPacket(Buffer.from(text))
+  expect(masked.toString()).not.toContain('hunter')
+  expect(masked).toHaveLength(text.length)
+})
+
+test('keys and fencing tokens are not masked', () => {
+  const bytes = Buffer.from(
+    'POST / HTTP/1.1\r\nIdempotency-Key: a-1\r\n\r\n{"key":"a-1","token":"34"}',
+  )
+  expect(maskPacket(bytes)).toEqual(bytes)
+})
+
+test('the pcap file has each stream without gaps, also if a packet is too long for IP', () => {
+  const long = Buffer.alloc(65_536, 'x')
+  const lost = { ...toPacket(['>', 'lost']), loss: 'timed out' }
+  const file = formatPcap([toPacket(['>', long]), toPacket(['<', 'ok']), lost])
+  const segments = []
+  for (let at = 24; at < file.length; at += 16 + file.readUInt32BE(at + 8)) {
+    const ip = file.subarray(at + 16)
+    const [seq, ack] = [ip.readUInt32BE(24), ip.readUInt32BE(28)]
+    segments.push([
+      ip.subarray(12, 16).join('.'),
+      ip.readUInt16BE(20),
+      seq,
+      ack,
+      ip.readUInt16BE(2) - 40,
+    ])
+  }
+  expect(segments).toEqual([
+    ['10.0.0.1', 40_000, 0, 0, 65_495],
+    ['10.0.0.1', 40_000, 65_495, 0, 41],
+    ['10.0.0.2', 80, 0, 65_536, 2],
+  ])
+})

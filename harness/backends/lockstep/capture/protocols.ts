@@ -1,0 +1,56 @@
+/** Turns the packets of a run into text. The first bytes of a connection show its protocol. */
+import type { Packet } from './capture.ts'
+import { http } from './http.ts'
+import { postgres } from './postgres.ts'
+import { toReadable } from './readable.ts'
+import { redis } from './redis.ts'
+
+/** Reads the next bytes of one direction. It passes on what they complete, and throws if they do not fit the protocol. */
+type Reader = (bytes: Buffer) => void
+
+export interface Protocol {
+  /** Whether a connection with these first bytes from its opener speaks the protocol. */
+  matches(first: Buffer): boolean
+  /** Returns the readers of one connection. @param say gets each message, or each part of one */
+  open(say: (text: string) => void): { readonly request: Reader; readonly answer: Reader }
+}
+
+const PROTOCOLS: readonly Protocol[] = [http, postgres, redis]
+
+const isTls = (bytes: Buffer): boolean =>
+  bytes[0]! >= 20 && bytes[0]! <= 23 && bytes[1] === 3 && bytes[2]! <= 4
+
+const describeUnknown = (bytes: Buffer): string =>
+  isTls(bytes) ? `${bytes.length} encrypted bytes` : toReadable(bytes)
+
+const openConnection = (first: Packet): ((packet: Packet) => string) => {
+  const said: string[] = []
+  const protocol = PROTOCOLS.find((one) => first.isFromOpener && one.matches(first.bytes))
+  let readers = protocol?.open((text) => said.push(text))
+  return ({ bytes, isFromOpener }) => {
+    if (readers === undefined) return describeUnknown(bytes)
+    try {
+      readers[isFromOpener ? 'request' : 'answer'](bytes)
+      return said.splice(0).join(' ')
+    } catch {
+      // The connection has switched to another protocol, such as TLS or a WebSocket.
+      readers = undefined
+      return [...said, describeUnknown(bytes)].join(' ')
+    }
+  }
+}
+
+/** Describes each packet that completes a message. A packet without bytes is a reset. */
+export const describePackets = (
+  packets: readonly Packet[],
+): readonly { readonly packet: Packet; readonly text: string }[] => {
+  const connections = new Map<number, (packet: Packet) => string>()
+  const describe = (packet: Packet): string => {
+    const { connection, bytes } = packet
+    if (connection === 0) return `UDP ${toReadable(bytes)}`
+    if (bytes.length === 0) return 'resets the connection'
+    if (!connections.has(connection)) connections.set(connection, openConnection(packet))
+    return connections.get(connection)!(packet)
+  }
+  return packets.map((packet) => ({ packet, text: describe(packet) })).filter(({ text }) => text)
+}

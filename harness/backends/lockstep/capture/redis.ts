@@ -1,0 +1,32 @@
+/** The protocol of Redis and Valkey (RESP), as in `SET price:1 20` and `OK`. */
+import { Decoder, RESP_TYPES } from 'ioredis/built/resp/decoder.js'
+import type { Protocol } from './protocols.ts'
+import { shorten, toReadable } from './readable.ts'
+
+/** Longer values are mostly scripts. */
+const MAX_VALUE = 120
+
+const describeValue = (value: unknown): string => {
+  if (Buffer.isBuffer(value)) return shorten(toReadable(value), MAX_VALUE) || '""'
+  if (Array.isArray(value)) return `[${value.map(describeValue).join(', ')}]`
+  return value === null ? 'nil' : String(value)
+}
+
+const toReader = (onValue: (value: unknown) => void) => {
+  const types = { [RESP_TYPES.BLOB_STRING]: Buffer, [RESP_TYPES.MAP]: Array }
+  const decoder = new Decoder({
+    onReply: onValue,
+    onPush: onValue,
+    onErrorReply: ({ message }) => onValue(message),
+    getTypeMapping: () => types,
+  })
+  return (bytes: Buffer): void => decoder.write(bytes)
+}
+
+export const redis: Protocol = {
+  matches: (first) => /^\*\d+\r\n\$\d+\r\n/.test(first.toString('latin1', 0, 32)),
+  open: (say) => ({
+    request: toReader((command) => say([command].flat().map(describeValue).join(' '))),
+    answer: toReader((value) => say(describeValue(value))),
+  }),
+}
