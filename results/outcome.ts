@@ -38,6 +38,8 @@ const infrastructureCodes = [
   'build-failed',
   /** An image cannot be pulled. */
   'pull-failed',
+  /** A client or a test file has a mistake. */
+  'broken-client',
   /** The cluster never became ready. */
   'not-ready',
   /** A fault could not be injected, or had no effect. */
@@ -61,6 +63,9 @@ export const reasonCodes = [
 ] as const
 export type ReasonCode = (typeof reasonCodes)[number]
 export type InfrastructureCode = (typeof infrastructureCodes)[number]
+
+/** Begins the name of the checker of each invariant in a user's test. */
+export const INVARIANT_PREFIX = 'invariant '
 
 /** Explains an error, an interruption or a missing verdict. */
 export interface Reason {

@@ -1,9 +1,6 @@
 /** The schema of a rule in a verdict. `checkers/core/rule.ts` explains what a rule is. */
 import { z } from 'zod'
 
-/** Begins the name of the checker of each invariant in a user's test. */
-export const INVARIANT_PREFIX = 'invariant '
-
 /** `undecided`: the checker found another violation, or did not come to an end. */
 const ruleStatuses = ['broken', 'held', 'undecided', 'not-tested'] as const
 

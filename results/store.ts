@@ -52,6 +52,8 @@ export const files = {
   history: 'history.jsonl',
   verdict: 'verdict.json',
   report: 'report.html',
+  /** The first violation, to paste into a bug report. */
+  markdown: 'report.md',
   logs: 'logs',
   /** A text version of the report. It is written for runs whose history may be removed later. */
   summary: 'summary.txt',

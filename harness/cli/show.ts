@@ -10,7 +10,7 @@ import { type Conclusion, VIOLATION } from '../../results/outcome.ts'
 import { consoleReport } from '../../results/report/console.ts'
 import type { ViolationCount } from '../../results/sequential-test.ts'
 import { files } from '../../results/store.ts'
-import { readLogs } from '../judge/report.ts'
+import { readEvidence } from '../judge/report.ts'
 import { findRunArgument } from '../search/replay/find-run.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 import { resolveStore, runArgument, storeOption } from './shared-options.ts'
@@ -55,8 +55,15 @@ async function show(
     })
   } else {
     const told = verdictForReport(stored, missing)
-    const logs = run === undefined ? [] : await readLogs(folder, run, told, history)
-    const text = consoleReport({ run, verdict: told, history, folder, reportPath: report, logs })
+    const evidence = run && (await readEvidence(folder, run, told, history))
+    const text = consoleReport({
+      run,
+      verdict: told,
+      history,
+      folder,
+      reportPath: report,
+      ...evidence,
+    })
     console.log(args.quiet ? text.split('\n\n')[0] : text)
   }
   return [verdictForReport(stored, missing)]

@@ -2,22 +2,20 @@
 
 import { join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
-import { readExpectedAssertions } from '../../results/assertions.ts'
 import { backendTraits } from '../../results/backends.ts'
 import { defined } from '../../results/defined.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
-import { consoleReport } from '../../results/report/console.ts'
-import type { NodeLog } from '../../results/report/log-excerpt.ts'
+import { type ConsoleReport, consoleReport } from '../../results/report/console.ts'
+import { MESSAGE_LOG, PASSING_LOG } from '../../results/report/message-lines.ts'
 import { readMessagePieces } from '../../results/report/message-pieces.ts'
 import { summarizeVerdict, type VerdictSummary } from '../../results/report/proof-context.ts'
+import type { Evidence } from '../../results/report/story/story.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files, StoreError, writeAtomically, writeVerdict } from '../../results/store.ts'
 import { classifyError } from '../base/classify-error.ts'
-import { type Activity, measureActivity } from './activity.ts'
+import type { Activity } from './activity.ts'
 import { findRun, type JudgeInput, type ReportMode } from './input.ts'
-import { measureReactions } from './reactions.ts'
 import { withReasons } from './record.ts'
-import { listSituations } from './situations.ts'
 
 /** The text report, and the verdict in one line. */
 export interface ReportText extends VerdictSummary {
@@ -44,6 +42,7 @@ export const reportVerdict = async (
   if (found === undefined) return { verdict: judged, report: reportForeignHistory(judged, history) }
   const { folder, run } = found
   const needsPage = reportMode === 'report' || judged.outcome !== 'valid'
+  const evidence = needsPage || withActivity ? await readEvidence(folder, run, judged, history) : {}
   let verdict = judged
   let reportPath: string | undefined
   const { isSavedFinding } = await import('../../results/finding.ts')
@@ -52,22 +51,24 @@ export const reportVerdict = async (
     try {
       writeVerdict(folder, verdict)
       if (needsPage) {
-        writeAtomically(folder, files.report, await renderPage({ folder, run, verdict }, history))
+        const reported = { folder, run, verdict }
+        writeAtomically(folder, files.report, await renderPage(reported, history, evidence))
+        await writeMarkdown({ ...reported, history, ...evidence })
         reportPath = join(folder, files.report)
       }
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
       verdict = withReasons(verdict, [classifyError(error)])
     }
-  const logs = needsPage || withActivity ? await readLogs(folder, run, verdict, history) : []
-  const text = consoleReport({ run, verdict, history, folder, logs, reportPath })
+  const text = consoleReport({ run, verdict, history, folder, reportPath, ...evidence })
   const report = { text, ...summarizeVerdict(run, verdict, history) }
   if (!withActivity) return { verdict, report }
-  const lines = logs.flatMap((log) => log.lines)
-  const assertions = readExpectedAssertions(join(folder, files.logs))
-  const situations = listSituations(history, lines, assertions)
-  const activity = measureActivity({ run, verdict, assertions }, history, situations)
-  return { verdict, report, activity: { ...activity, reactions: measureReactions(history, lines) } }
+  const { measureStoredRun } = await import('./stored-activity.ts')
+  return {
+    verdict,
+    report,
+    activity: measureStoredRun({ folder, run, verdict }, history, evidence),
+  }
 }
 
 /** Reports on a history that does not belong to a run. */
@@ -87,13 +88,21 @@ interface Reported {
 export const renderPage = async (
   { folder, run, verdict }: Reported,
   history: History,
+  known?: Evidence,
 ): Promise<string> => {
   const { htmlReport } = await import('../../results/report/html.ts')
   if (run === undefined) return htmlReport({ run, verdict, history })
-  const logs = await readLogs(folder, run, verdict, history)
-  const messages = readMessagePieces(join(folder, files.logs))
+  const evidence = known ?? (await readEvidence(folder, run, verdict, history))
   const exact = backendTraits[run.backend].isInspectable && (await readReplays(folder))
-  return htmlReport({ run, verdict, history, logs, messages, ...exact })
+  return htmlReport({ run, verdict, history, ...evidence, ...exact })
+}
+
+const writeMarkdown = async (
+  report: ConsoleReport & { readonly run: RunRecord },
+): Promise<void> => {
+  if (report.verdict.anomalies.length === 0) return
+  const { markdownReport } = await import('../../results/report/markdown.ts')
+  writeAtomically(report.folder, files.markdown, markdownReport(report))
 }
 
 const readReplays = async (folder: string) => {
@@ -104,13 +113,18 @@ const readReplays = async (folder: string) => {
   }
 }
 
-/** Reads the nodes' logs, giving priority to the lines around each proof. */
-export const readLogs = async (
+/** Reads the nodes' messages, and their logs with priority for the lines around each proof. */
+export const readEvidence = async (
   folder: string,
   run: RunRecord,
   verdict: VerdictRecord,
   history: History,
-): Promise<readonly NodeLog[]> => {
+): Promise<Evidence> => {
   const { nodeLogs, findRelevantSpans } = await import('../../results/report/node-logs.ts')
-  return nodeLogs(join(folder, files.logs), run, findRelevantSpans(history, verdict))
+  const logs = join(folder, files.logs)
+  return {
+    logs: nodeLogs(logs, run, findRelevantSpans(history, verdict)),
+    messages: readMessagePieces(logs, MESSAGE_LOG),
+    passing: readMessagePieces(logs, PASSING_LOG),
+  }
 }

@@ -1,15 +1,33 @@
-/** Suggests next steps for a run without a verdict. The advice depends on reason codes, never on the messages. */
+/** Suggests next steps for a run without a verdict. A known mistake (`causes.ts`) goes before the advice for a reason's code. */
 import { backendTraits } from '../backends.ts'
-import { isLimitOfBackend, listErrorReasons, type ReasonCode } from '../outcome.ts'
+import { hasReason, isLimitOfBackend, listErrorReasons, type ReasonCode } from '../outcome.ts'
+import { findCause, OPERATION_CAUSES, RUN_CAUSES } from './causes.ts'
 import type { ReportInput } from './findings.ts'
 import { printableLine } from './text.ts'
 
+/** Returns the advice for the known mistakes that explain why a run has no verdict. */
+const adviseOnMistakes = ({ run, verdict, lastingErrors }: ReportInput): readonly string[] => {
+  if (run === undefined || !['unknown', 'error'].includes(verdict.outcome)) return []
+  const messages = verdict.reasons.map(({ message }) => message)
+  const errors = [...lastingErrors, ...messages.filter((text) => text.includes('never succeeded'))]
+  const causes = [
+    ...messages.map((message) => findCause(RUN_CAUSES, message)),
+    // The clients of a built-in system are schism's own.
+    ...(run.userSystem ? errors : []).map((error) => findCause(OPERATION_CAUSES, error)),
+  ]
+  return [...new Set(causes.flatMap((cause) => cause?.advice ?? []))]
+}
+
+/** Whether the run has failed, or has no verdict, because of a mistake in the user's test. */
+export const hasMistake = (findings: ReportInput): boolean =>
+  hasReason(findings.verdict, 'broken-client') || adviseOnMistakes(findings).length > 0
+
 /** Returns the advice as sentences, most promising step first. */
-export const suggestNextSteps = ({
-  run,
-  verdict,
-}: Pick<ReportInput, 'run' | 'verdict'>): readonly string[] => {
+export const suggestNextSteps = (findings: ReportInput): readonly string[] => {
+  const { run, verdict } = findings
   if (verdict.outcome === 'violation' || verdict.reasons.some(isLimitOfBackend)) return []
+  const mistakes = adviseOnMistakes(findings)
+  if (mistakes.length > 0) return mistakes
   // After an error or an interrupt, hide the checkers' reasons: a run that ended early always has too few operations.
   const reasons = verdict.outcome === 'error' ? listErrorReasons(verdict) : verdict.reasons
   const shown = verdict.outcome === 'interrupted' ? reasons.slice(0, 1) : reasons
@@ -17,7 +35,12 @@ export const suggestNextSteps = ({
     run === undefined ? adviceForFiles : backendTraits[run.backend].isExternal ? adviceForHosts : {}
   const table = { ...advice, ...overrides }
   const name = printableLine(run?.id ?? verdict.input, 200)
-  const texts = shown.flatMap(({ code }) => table[code] ?? [])
+  const texts = shown.flatMap(({ code }) => {
+    const lacksOperations = [TOO_FEW_OPERATIONS, advice['rule-not-tested']].includes(table[code])
+    return lacksOperations && findings.lastingErrors.length > 0
+      ? NEVER_SUCCEEDS
+      : (table[code] ?? [])
+  })
   return [...new Set(texts)].map((text) => text.replace('RUN', () => name))
 }
 
@@ -30,6 +53,9 @@ const RUN_AGAIN =
 const TOO_FEW_OPERATIONS =
   'Too few operations succeeded. Try a longer run (--time-limit). If calls fail, the errors below say why; then ' +
   'try a lower rate (--rate) or fewer faults.'
+
+const NEVER_SUCCEEDS =
+  'An operation has never succeeded, and the errors below say why. Correct that first. If only the faults are to blame, use fewer.'
 
 const NO_EFFECT =
   'The fault never took effect, so the run says nothing about it. The table of faults below shows the ' +
@@ -81,8 +107,9 @@ const advice: AdviceTable = {
   'pull-failed':
     "Check the image's name and tag, and that this machine can reach the registry. For a private image, run docker login " +
     'first. schism does not pull an image that is already present, so docker load works without a network.',
+  'broken-client': 'Correct the test file or the client, as the first line says.',
   'not-ready':
-    'Look at the log of the node that did not serve. The folder of the run has all logs.',
+    'The first lines say which node did not serve, and what it has printed. The folder of the run has all logs.',
   'fault-failed': NO_EFFECT,
   'fault-not-healed': RUN_AGAIN,
   'disk-full': 'Make room on the disk, or keep the runs elsewhere (--store).',

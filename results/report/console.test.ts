@@ -299,7 +299,7 @@ describe('an imported history', () => {
   })
 })
 
-test('log lines printed during a proof are shown, and a flood of equal lines only once', () => {
+test('log lines printed during a proof are shown, and a flood of equal lines is left out', () => {
   const { history, verdict } = set
   const [first] = verdict.anomalies[0]!.ops
   const at = [...history.operations()].find(({ invoke }) => invoke.index === first)!.invoke.time
@@ -317,6 +317,36 @@ test('log lines printed during a proof are shown, and a flood of equal lines onl
         })),
       },
     ])
-  expect(printing(1)).toMatch(/^what the nodes printed meanwhile\n {2}[\d.]+ s {2}r1 {2}leads in/m)
-  expect(printing(1000).match(/leads in term/g)).toHaveLength(1)
+  expect(printing(1)).toMatch(/^what happened around the proof$.*s {2}r1 prints: leads in/ms)
+  expect(printing(1000)).not.toContain('leads in term')
+})
+
+describe('the line "next"', () => {
+  const failWith = (error: string): string => {
+    const history = History.from([
+      { type: 'invoke', process: 0, f: 'write', value: 1 },
+      { type: 'fail', process: 0, f: 'write', value: 1, error },
+    ])
+    const run = { ...register.run, userSystem: 'app.schism.js' }
+    return report({ ...register, run, history }, concludeWith('vacuous', 'no write succeeded'))
+  }
+
+  test.each([
+    ['HTTP 401: who are you', /^next +The service wants a login/m],
+    ['HTTP 404: no route', /^next +The service lacks this route/m],
+    ['unheard of', /^next +An operation has never succeeded/m],
+  ])('follows from the error "%s"', (error, advice) => {
+    expect(failWith(error)).toMatch(advice)
+    expect(failWith(error)).not.toContain('longer run')
+  })
+
+  test('does not blame the machine for a wrong command', () => {
+    const reason = concludeWith(
+      'infrastructure',
+      'cannot start api: exec: "nod": executable file not found',
+    )
+    expect(report(register, reason)).toMatch(
+      /^SET-UP ERROR .*^next +The image cannot run this command/ms,
+    )
+  })
 })

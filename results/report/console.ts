@@ -1,6 +1,6 @@
 /**
  * Prints the verdict on the console: the headline, the proof, the faults around it, statistics, and the command that
- * repeats the run. Lines are at most 100 columns and need no colour, so they read the same in a CI log. Commands, paths and
+ * repeats the run. Lines fit the terminal, or else 100 columns, and need no colour, so they read the same in a CI log. Commands, paths and
  * quoted logs may be longer, so that they can be copied.
  */
 
@@ -13,8 +13,9 @@ import { listErrorReasons } from '../outcome.ts'
 import { formatReplayCommand } from '../replay-command.ts'
 import type { JudgedRule } from '../rules.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
+import { files } from '../store.ts'
 import { tally } from '../tally.ts'
-import { suggestNextSteps } from './advice.ts'
+import { hasMistake, suggestNextSteps } from './advice.ts'
 import { groupErrors } from './errors.ts'
 import {
   buildReportInput,
@@ -26,23 +27,16 @@ import {
 import { collectVerdictNotes, summarizeLevels } from './first-screen.ts'
 import { findMarkedOperation } from './graph.ts'
 import { formatPromise, headline, listFindingSummaries, type Tone } from './headline.ts'
-import type { NodeLog } from './log-excerpt.ts'
 import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from './measure.ts'
 import { MESSAGE_LOG } from './message-lines.ts'
-import {
-  actionView,
-  buildProof,
-  formatOperationCells,
-  operationHeaders,
-  operationView,
-  type Proof,
-} from './proof.ts'
+import { buildProof, formatOperationCells, operationHeaders, type Proof } from './proof.ts'
 import { describeProofContext } from './proof-context.ts'
-import { selectProofLines } from './proof-logs.ts'
 import { listRuleTexts, ruleLabels } from './rules.ts'
 import { countLeaderChanges, type FaultView } from './run-events.ts'
 import { listSentStatements } from './statements.ts'
-import { joinBlocks, textTable, wrap } from './terminal.ts'
+import { type Evidence, type Story, tellStory } from './story/story.ts'
+import { describeRow, describeStory } from './story/story-text.ts'
+import { findOutputWidth, joinBlocks, textTable, wrap, wrapHard } from './terminal.ts'
 import {
   countLeadingSpaces,
   formatCount,
@@ -52,7 +46,7 @@ import {
   printableLine,
 } from './text.ts'
 
-export interface ConsoleReport {
+export interface ConsoleReport extends Evidence {
   /** Absent for a history from another tool. */
   readonly run?: RunRecord | undefined
   readonly verdict: VerdictRecord
@@ -60,11 +54,9 @@ export interface ConsoleReport {
   /** The run's folder, or the history file that was checked. */
   readonly folder: string
   readonly reportPath?: string | undefined
-  /** Excerpts of the node logs. */
-  readonly logs?: readonly NodeLog[]
 }
 
-const WIDTH = 100
+const WIDTH = findOutputWidth()
 const LABEL_WIDTH = 11
 const PROOF_ROWS = 8
 const VALUE_WIDTH = 34
@@ -72,26 +64,33 @@ const REASONING_MAX = 40
 const FAULTS_MAX = 4
 const NOTES_MAX = 10
 const ERRORS_MAX = 4
-const WHOLE_RUN_MAX = 20
+const STORY = { limit: 40, width: 120 }
 const QUOTED_MAX = 60
 /** Log lines often end with the cause, so quoted lines may be wider than the report. */
 const QUOTED_WIDTH = 240
 
 /** The report as text, without a newline at its end. Colours follow chalk's level, hence NO_COLOR. */
 export const consoleReport = (report: ConsoleReport): string => {
-  const { run, verdict, history, folder, reportPath, logs = [] } = report
+  const { run, verdict, history, folder, reportPath } = report
   const findings = buildReportInput(run, verdict, history)
   const { sentence } = headline(findings)
   const [anomaly] = verdict.anomalies
   const stuck = verdict.witness?.valid === false ? verdict.witness.partial.stuck : undefined
   const bounds = { limit: PROOF_ROWS, width: VALUE_WIDTH, stuck }
   const shownProof = anomaly && buildProof(history, anomaly, findings.events, bounds)
-  const messageLog = join(folder, 'logs', MESSAGE_LOG)
-  const messages = anomaly !== undefined && existsSync(messageLog) ? messageLog : undefined
+  const findFile = (...path: readonly string[]): string | undefined =>
+    anomaly && existsSync(join(folder, ...path)) ? join(folder, ...path) : undefined
   const last =
     run && backendTraits[run.backend].isInspectable ? shownProof?.operations.at(-1) : undefined
   const inside = last && `${formatReplayCommand(folder)} --stop-at event:${last.index}`
-  const paths = { repeat: run?.command, inside, run: folder, messages, report: reportPath }
+  const paths = {
+    repeat: run?.command,
+    inside,
+    run: folder,
+    messages: findFile(files.logs, MESSAGE_LOG),
+    markdown: reportPath && findFile(files.markdown),
+    report: reportPath,
+  }
   return joinBlocks([
     titleLines(findings),
     quotedLogLines(verdict),
@@ -99,9 +98,7 @@ export const consoleReport = (report: ConsoleReport): string => {
     shownProof === undefined || shownProof.total === 0 ? [] : proofLines(shownProof),
     shownProof === undefined ? [] : statementLines(history, shownProof),
     shownProof === undefined ? [] : contextLines(shownProof, hasFaultRecords(findings)),
-    shownProof === undefined
-      ? []
-      : (wholeRunLines(report, findings) ?? printedLines(shownProof, logs)),
+    storyLines(tellStory(findings, history, report, STORY)),
     neverStarted(findings) ? [] : numberLines(findings),
     errorLines(history),
     [
@@ -167,8 +164,8 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
     ...labelled('promised', promised === undefined ? [] : [promised]),
     ...listRules('broken'),
     ...labelled('found', listFindingSummaries(findings)),
-    // After a violation, the proof matters more than the rules that held.
-    ...(verdict.valid === false || neverStarted(findings)
+    // A proof, or a mistake in the test, matters more than the rules that held.
+    ...(verdict.valid === false || neverStarted(findings) || hasMistake(findings)
       ? []
       : [...listRules('held'), ...listRules('not-tested')]),
     ...labelled(
@@ -249,43 +246,19 @@ const contextLines = (found: Proof, isRecorded: boolean): readonly string[] => {
   ]
 }
 
-/** Lists a minimized run's planned calls, faults and log lines in time order. Undefined for a larger run. */
-const wholeRunLines = (
-  { run, history, logs = [] }: ConsoleReport,
-  { events }: ReportInput,
-): readonly string[] | undefined => {
-  const calls = run?.schedule.calls?.length
-  if (calls === undefined || calls + events.faults.length > WHOLE_RUN_MAX) return undefined
-  const view = run?.claim.model === 'invariants' ? actionView : operationView
-  const operations = [...history.operations()].slice(0, calls).map((one) => {
-    const [, process, f, key, value, outcome, node, took] = formatOperationCells(
-      view(history, one, VALUE_WIDTH),
-      3,
-    )
-    const call = [f, key, value].filter((text) => text !== '').join(' ')
-    return {
-      at: one.invoke.time,
-      text: `process ${process} at ${node}: ${call}; after ${took} ${outcome}`,
-    }
+const storyLines = (story: Story | undefined): readonly string[] => {
+  if (story === undefined) return []
+  const timeWidth = formatSeconds(story.rows.at(-1)?.at ?? 0, 4).length
+  const rows = story.rows.flatMap((row) => {
+    const time = `  ${formatSeconds(row.at, 4).padStart(timeWidth)} s  `
+    const parting = row.parting === undefined ? [] : [`↑ the runs part here: ${row.parting}`]
+    const tone = row.harm || row.kind === 'wrong' ? chalk.red : row.from ? chalk.reset : chalk.bold
+    return [describeRow(row), ...parting]
+      .flatMap((text) => wrapHard(text, WIDTH - time.length))
+      .map((part, at) => (at === 0 ? chalk.dim(time) : ' '.repeat(time.length)) + tone(part))
   })
-  const faults = events.faults.flatMap(({ name, targets, planned, fromNs, toNs }) => [
-    { at: fromNs, text: `${name} on ${targets} begins${planned === '' ? '' : ` (${planned})`}` },
-    { at: toNs, text: `${name} ends` },
-  ])
-  const printed = logs
-    .flatMap(({ lines }) => lines)
-    .map(({ at = 0, node, text }) => ({ at, text: `${node} prints: ${text}` }))
-  const rows = [...operations, ...faults, ...(printed.length > WHOLE_RUN_MAX ? [] : printed)]
-    .toSorted((a, b) => a.at - b.at)
-    .map(({ at, text }) => `${formatSeconds(at, 3)} s  ${text}`)
-  return ['the whole run, without its final reads', ...rows.flatMap((row) => indented(row, 2))]
-}
-
-const printedLines = ({ span }: Proof, logs: readonly NodeLog[]): readonly string[] => {
-  const printed = selectProofLines(span, logs)
-  if (printed.length === 0) return []
-  const rows = printed.map(({ at, node, text }) => `${formatSeconds(at!, 3)} s  ${node}  ${text}`)
-  return ['what the nodes printed meanwhile', ...rows.flatMap((row) => indented(row, 2))]
+  const heading = [describeStory(story), story.comparison].filter(Boolean).join('; ')
+  return [...wrap(heading, WIDTH), ...rows]
 }
 
 const indented = (text: string, indent: number): readonly string[] =>

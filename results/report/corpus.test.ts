@@ -65,8 +65,10 @@ test('a truncated proof keeps the contradicting operation', () => {
   }
 })
 
-test('the first screen of a Redis Sentinel loss quotes the election and the flush from the logs', async () => {
-  const { proofLines } = pageData(await recordedRun('redis-sentinel-set'))
-  expect(proofLines.length).toBeLessThanOrEqual(6)
-  expect(proofLines.map(({ text }) => text).join()).toMatch(/elected-leader.*Flushing old data/)
+test('the story of a Redis Sentinel loss has the failover, and the old primary becoming a replica', async () => {
+  const { story } = pageData(await recordedRun('redis-sentinel-set'))
+  expect(story!.rows.length).toBeLessThanOrEqual(20)
+  expect(story!.rows.map(({ text }) => text).join()).toMatch(
+    /partition #1 on r1 begins.*add 218.*sdown master.*turning into a replica.*read without 218/,
+  )
 })

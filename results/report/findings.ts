@@ -2,6 +2,7 @@
 import type { History } from '../../checkers/core/history/history.ts'
 import type { Reason, ReasonCode } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
+import { groupErrors } from './errors.ts'
 import { knownVersion } from './known-version.ts'
 import { type Measures, measureHistory } from './measure.ts'
 import { type RunEvents, readRunEvents } from './run-events.ts'
@@ -13,6 +14,8 @@ export interface ReportInput {
   readonly verdict: VerdictRecord
   readonly measures: Measures
   readonly events: RunEvents
+  /** The commonest error of each operation that has never succeeded. */
+  readonly lastingErrors: readonly string[]
 }
 
 /** Measures the history and reads its cluster events. O(events). */
@@ -20,15 +23,16 @@ export const buildReportInput = (
   run: RunRecord | undefined,
   verdict: VerdictRecord,
   history: History,
-): ReportInput => ({
-  run,
-  verdict,
-  measures: measureHistory(history),
-  events: readRunEvents(history),
-})
+): ReportInput => {
+  const measures = measureHistory(history)
+  const failing = measures.kinds.filter(({ ok }) => ok === 0).map(({ f }) => printableLine(f, 60))
+  const groups = failing.length === 0 ? [] : groupErrors(history)
+  const lastingErrors = failing.flatMap((f) => groups.find((one) => one.f === f)?.example ?? [])
+  return { run, verdict, measures, events: readRunEvents(history), lastingErrors }
+}
 
 /** These reasons mean that the run tested too little. The others mean that a checker could not decide. */
-const VACUOUS: readonly ReasonCode[] = [
+export const VACUOUS: readonly ReasonCode[] = [
   'vacuous',
   'rule-not-tested',
   'too-few-operations',

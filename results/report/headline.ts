@@ -4,9 +4,9 @@
  */
 
 import { getOwnValue } from '../../checkers/core/maps.ts'
-import { hasReason, isLimitOfBackend, type Reason } from '../outcome.ts'
-import { INVARIANT_PREFIX } from '../rules.ts'
+import { hasReason, INVARIANT_PREFIX, isLimitOfBackend, type Reason } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
+import { hasMistake } from './advice.ts'
 import { describeTestSubject, neverStarted, type ReportInput } from './findings.ts'
 import { findRuleOf } from './rules.ts'
 import { formatList, pluralize, printableLine } from './text.ts'
@@ -40,13 +40,18 @@ export const headline = (findings: ReportInput): Headline => {
           sentence: `${printableLine(verdict.input)}: ${problem}`,
         }
       return {
-        word: hasReason(verdict, 'usage') ? 'USAGE ERROR' : 'INFRASTRUCTURE FAILURE',
+        word: nameError(findings),
         tone: 'broken',
         sentence: problem,
       }
     case 'interrupted':
       return { word: 'INTERRUPTED', tone: 'unsure', sentence: describeInterrupted(findings) }
   }
+}
+
+const nameError = (findings: ReportInput): string => {
+  if (hasReason(findings.verdict, 'usage')) return 'USAGE ERROR'
+  return hasMistake(findings) ? 'SET-UP ERROR' : 'INFRASTRUCTURE FAILURE'
 }
 
 /** Anomalies that are expected if the vendor promises only best effort. They result from lost writes or an unsafe lock. */
@@ -109,7 +114,8 @@ export const formatPromise = (findings: ReportInput): string | undefined => {
 /** Returns the summaries of the anomalies or, if there are none, each checker's result. */
 export const listFindingSummaries = (findings: ReportInput): readonly string[] => {
   const { anomalies, reasons } = findings.verdict
-  if (neverStarted(findings)) return []
+  // After a mistake in the test, every checker lacks operations.
+  if (neverStarted(findings) || (anomalies.length === 0 && hasMistake(findings))) return []
   const summaries = anomalies
     .slice(0, FOUND_MAX)
     .map(({ type, summary }) =>

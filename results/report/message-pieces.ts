@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import { listRegularFiles, readRegularFile } from '../regular-file.ts'
 import { withFileError } from '../store.ts'
-import { MESSAGE_LOG } from './message-lines.ts'
 
 export interface MessagePiece {
   /** The time of the piece's first line, in ns. */
@@ -13,10 +12,10 @@ export interface MessagePiece {
 
 const PIECE_BYTES = 2 ** 20
 
-/** Reads the message log from a run's `logs` folder and splits it. Returns no pieces if the run did not log its messages. */
-export const readMessagePieces = (folder: string): readonly MessagePiece[] => {
-  const path = join(folder, MESSAGE_LOG)
-  if (!listRegularFiles(folder).includes(MESSAGE_LOG)) return []
+/** Reads a message log from a run's `logs` folder and splits it. Returns no pieces if the run has no such log. */
+export const readMessagePieces = (folder: string, name: string): readonly MessagePiece[] => {
+  const path = join(folder, name)
+  if (!listRegularFiles(folder).includes(name)) return []
   return cutMessageLog(withFileError(path, 'cannot be read', () => readRegularFile(path)))
 }
 

@@ -7,7 +7,7 @@ import { listRegularFiles } from '../regular-file.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { withFileError } from '../store.ts'
 import { type LogLine, logExcerpt, type NodeLog, type Span } from './log-excerpt.ts'
-import { MESSAGE_LOG } from './message-lines.ts'
+import { MESSAGE_LOG, PASSING_LOG } from './message-lines.ts'
 import { readRunEvents } from './run-events.ts'
 
 /** Only this many bytes are read, from the end of each log. */
@@ -23,7 +23,9 @@ export const nodeLogs = (
   spans: readonly Span[],
 ): readonly NodeLog[] => {
   const all = withFileError(folder, 'cannot be read', () => listRegularFiles(folder))
-  const names = all.filter((name) => name.endsWith('.log') && name !== MESSAGE_LOG)
+  const names = all.filter(
+    (name) => name.endsWith('.log') && ![MESSAGE_LOG, PASSING_LOG].includes(name),
+  )
   const linesMax = Math.min(LINES_MAX, Math.floor(ALL_LINES_MAX / Math.max(1, names.length)))
   const options = { origin: clockOrigin ?? startedAt, spans, linesMax }
   return names.map((name) => {

@@ -10,14 +10,12 @@ import { groupErrors } from './errors.ts'
 import { buildFatePlot } from './fates.ts'
 import { buildReportInput, hasFaultRecords, neverStarted, type ReportInput } from './findings.ts'
 import { buildVerdictOverview } from './first-screen.ts'
-import type { NodeLog } from './log-excerpt.ts'
 import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from './measure.ts'
-import type { MessagePiece } from './message-pieces.ts'
 import { selectLastLogLines } from './node-logs.ts'
 import { buildConvergenceSeries, clockOffsets } from './node-series.ts'
 import { pageProofs } from './page-proofs.ts'
 import { buildPlanView, environment, type Fact, listRunSettings } from './plan-view.ts'
-import { selectCrashLines, selectProofLines } from './proof-logs.ts'
+import { type Evidence, tellStory } from './story/story.ts'
 import { formatCount, formatDuration, printableLine } from './text.ts'
 
 export type PageData = ReturnType<typeof pageData>
@@ -25,14 +23,10 @@ export type PageData = ReturnType<typeof pageData>
 /** The context of the operations on the timeline and charts: faults, leaders, phases and violations. */
 export type TimelineData = ReturnType<typeof timelineData>
 
-export interface PageInput {
+export interface PageInput extends Evidence {
   readonly run: RunRecord | undefined
   readonly verdict: VerdictRecord
   readonly history: History
-  /** Excerpts of the node logs, if the run saved them. */
-  readonly logs?: readonly NodeLog[]
-  /** The message log, if schism routed the messages between the nodes. */
-  readonly messages?: readonly MessagePiece[]
   /** For a run on virtual time: the `npx schism replay …` command, and the results of `--branch`. */
   readonly replayCommand?: string
   readonly branches?: BranchesRecord
@@ -53,17 +47,10 @@ export const pageData = (input: PageInput) => {
   const findings = buildReportInput(run, verdict, history)
   const hasStarted = !neverStarted(findings)
   const proofs = pageProofs(history, verdict, findings.events, replayCommand)
-  const [firstProof] = proofs.proofs
   return {
     ...buildVerdictOverview(findings, selectLastLogLines(logs)),
     ...proofs,
-    /** The log lines that most likely explain the first proof. */
-    proofLines:
-      firstProof === undefined
-        ? []
-        : firstProof.operations.length === 0
-          ? selectCrashLines(verdict.anomalies[0]!, logs)
-          : selectProofLines(firstProof.span, logs),
+    story: tellStory(findings, history, input, { limit: 64, width: 180 }),
     branches: branches && {
       says: printableLine(describeBranches(branches), 400),
       moments: branches.moments.slice(0, POINTS_MAX),

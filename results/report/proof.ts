@@ -4,7 +4,7 @@
  */
 
 import type { History, Operation } from '../../checkers/core/history/history.ts'
-import { INVARIANT_PREFIX } from '../rules.ts'
+import { INVARIANT_PREFIX } from '../outcome.ts'
 import type { FoundAnomaly } from '../run.ts'
 import { lowerBound } from './numbers.ts'
 import { formatAssignment, formatPoll, narrowPolls } from './polls.ts'
@@ -42,23 +42,24 @@ export const buildProof = (
   const all = [...new Set(anomaly.ops)]
     .sort((a, b) => a - b)
     .flatMap((index) => operationAt(history, index) ?? [])
+  const isOfTest = anomaly.checker.startsWith(INVARIANT_PREFIX) || anomaly.checker === 'actions'
   const wrong =
     all.find(({ invoke }) => invoke.index === stuck) ??
     all.findLast(({ invoke }) => anomaly.checker === INVARIANT_PREFIX + invoke.f) ??
     // In a proof of silence, the answer is the one operation that was right.
     (anomaly.type === 'no-progress' ? undefined : findWrongRead(all)) ??
-    (BLAMES_LAST.includes(anomaly.type) ? all.at(-1) : undefined)
+    (BLAMES_LAST.includes(anomaly.type) ? all.at(-1) : undefined) ??
+    (isOfTest && anomaly.type === 'nonlinearizable' ? findLastToEnd(all) : undefined)
   // When truncating the proof, always keep the contradicting operation and the last operation (often the final read).
   const chosen = new Set([...new Set([wrong ?? all.at(-1), all.at(-1), ...all])].slice(0, limit))
-  const isOfTest = anomaly.checker.startsWith(INVARIANT_PREFIX) || anomaly.checker === 'actions'
   const shown = narrowPolls(all.filter((one) => chosen.has(one)))
   const operations = shown.map((operation) => {
     const view = isOfTest
       ? actionView(history, operation, width)
       : operationView(history, operation, width, findFocus(operation, shown, anomaly))
-    const missing =
-      view.index === wrong?.invoke.index ? findMissing(operation, all, anomaly) : undefined
-    return missing === undefined ? view : { ...view, value: missing, shortValue: missing }
+    const element =
+      view.index === wrong?.invoke.index ? pointAtElement(operation, all, anomaly) : undefined
+    return element === undefined ? view : { ...view, value: element, shortValue: element }
   })
   // An anomaly such as a crash has a time instead of operations.
   const moment = anomaly.time === undefined ? [] : [anomaly.time]
@@ -105,28 +106,36 @@ const READ = /^(read|get|poll|scan|dequeue|drain|contains|peek)$/
 
 /** Returns the successful read that completed last. A proof is minimal, so that read contradicts the other operations. */
 const findWrongRead = (operations: readonly Operation[]): Operation | undefined =>
+  findLastToEnd(operations.filter(({ invoke }) => READ.test(invoke.f)))
+
+const findLastToEnd = (operations: readonly Operation[]): Operation | undefined =>
   operations
-    .filter(({ invoke, outcome }) => outcome === 'ok' && READ.test(invoke.f))
+    .filter(({ outcome }) => outcome === 'ok')
     .toSorted((a, b) => a.completion!.index - b.completion!.index)
     .at(-1)
 
+/** A list of this length fits into a table. */
+const SHORT_LIST = 4
+
 /**
- * Finds an element of the anomaly that is missing from a read. The report names that element, because nobody can spot its
- * absence in a list of thousands.
+ * Describes a read by the anomaly's element that it lacks, repeats or should not have, because nobody can spot that in a list of
+ * thousands.
  */
-const findMissing = (
+const pointAtElement = (
   { completion }: Operation,
   all: readonly Operation[],
   { elements = [] }: FoundAnomaly,
 ): string | undefined => {
   const read = completion?.value
   if (!Array.isArray(read)) return undefined
-  const missing = elements.find(
-    (element) => all.some(({ invoke }) => invoke.value === element) && !read.includes(element),
-  )
-  return missing === undefined
-    ? undefined
-    : `without ${formatValue(missing, 24)} (${pluralize(read.length, 'item')})`
+  const isWritten = (element: unknown) => all.some(({ invoke }) => invoke.value === element)
+  const element = elements.find(isWritten) ?? elements[0]
+  const count = read.filter((item) => item === element).length
+  if (count === 0 ? !isWritten(element) : read.length <= SHORT_LIST) return undefined
+  const name = formatValue(element, 24)
+  const told =
+    [`without ${name}`, `with ${name}`, `${name} twice`][count] ?? `${name} ${count} times`
+  return `${told} (${pluralize(read.length, 'item')})`
 }
 
 const digitsFor = (operations: readonly OperationView[]): number => {
@@ -153,7 +162,7 @@ export const operationView = (
 ) => ({
   index: invoke.index,
   process: invoke.process as number,
-  f: printableLine(invoke.f, 24),
+  f: printableLine(invoke.f, 48),
   key: invoke.key === undefined ? '' : printableLine(String(invoke.key), 24),
   // A read is invoked with null; a write may complete without a value.
   value: valueText(invoke.f, completion?.value ?? invoke.value, width, focus),

@@ -24,6 +24,21 @@ export const wrap = (text: string, width: number): readonly string[] => {
   return lines
 }
 
+/** Like `wrap`, but also breaks words that are too long, such as JSON. */
+export const wrapHard = (text: string, width: number): readonly string[] =>
+  wrap(text, width).flatMap((line) => line.match(new RegExp(`.{1,${width}}`, 'gu')) ?? [''])
+
+const OUTPUT_WIDTH = { min: 60, usual: 100, max: 140 }
+
+/** The columns that a line of output may take. The command line sets `COLUMNS` on a terminal, so that its threads know it too. */
+export const findOutputWidth = (): number => {
+  const { min, usual, max } = OUTPUT_WIDTH
+  return Math.min(
+    max,
+    Math.max(min, Number.parseInt(globalThis.process?.env.COLUMNS ?? '', 10) || usual),
+  )
+}
+
 /** Joins the non-empty blocks with a blank line. */
 export const joinBlocks = (blocks: readonly (readonly string[])[]): string =>
   blocks

@@ -106,7 +106,9 @@ export class AnomalyFormatter {
     const summary =
       `${pluralize(duplicated.length, 'element')} more than once in one read: ${formatElements(this.fates, duplicated)}; ` +
       `${this.process(read.start)} read ${this.name(example)} more than once at ${this.time(read.end)}`
-    return this.anomaly('duplicated', summary, duplicated, [read.start])
+    const attempted = this.fates.attempted[example]!
+    const add = attempted === NEVER ? [] : [attempted]
+    return this.anomaly('duplicated', summary, duplicated, [...add, read.start])
   }
 
   private anomaly(

@@ -10,7 +10,7 @@ import {
   STABLE_MS,
 } from '../../../checkers/data-types/invariants/settling.ts'
 import { createStatsChecker } from '../../../checkers/run/stats.ts'
-import { INVARIANT_PREFIX } from '../../../results/rules.ts'
+import { INVARIANT_PREFIX } from '../../../results/outcome.ts'
 import { milliseconds } from '../../base/clock.ts'
 import { catchMessages, DefiniteError, messageOf, UsageError } from '../../base/errors.ts'
 import type { Generator } from '../../plugin/generator.ts'

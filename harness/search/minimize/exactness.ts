@@ -2,7 +2,10 @@
  * Checks that a finding on virtual time replays exactly. The supervisor runs programs that it has never seen, and any of them
  * may read something that it does not control.
  */
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { listErrorReasons } from '../../../results/outcome.ts'
+import { TRACE_FILE } from '../../../results/store.ts'
 import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
 import { describeDivergence } from './divergence.ts'
 import { compareTraces } from './traces.ts'
@@ -15,19 +18,20 @@ export interface Exactness {
   readonly message: string
 }
 
-/** Replays a violation twice, with traces. */
+/** Replays a violation twice, with traces. Also returns an exact replay, because only that has captured the nodes' messages. */
 export const checkExactness = async (
   violation: Violation,
   executor: Pick<Executor, 'run'>,
   signal: AbortSignal,
-): Promise<Exactness> => {
+): Promise<Exactness & { readonly replay?: RunResult }> => {
   const replay = () => executor.run({ spec: violation.run, keep: 'always', isTraced: true }, signal)
   const replays = await Promise.all([replay(), replay()])
   if (signal.aborted) return { message: 'not checked whether it replays exactly: interrupted' }
   const difference = findDifference(violation, replays)
-  return difference === undefined
-    ? { isExact: true, message: 'exact: 2 of 2 replays gave the same history, byte for byte' }
-    : { isExact: false, message: `not exact: ${difference}` }
+  if (difference !== undefined) return { isExact: false, message: `not exact: ${difference}` }
+  rmSync(join(replays[0].folder!, TRACE_FILE))
+  const message = 'exact: 2 of 2 replays gave the same history, byte for byte'
+  return { isExact: true, message, replay: replays[0] }
 }
 
 const findDifference = (

@@ -9,6 +9,7 @@ import {
   type HuntRecord,
 } from '../../../results/finding.ts'
 import { formatReplayCommand } from '../../../results/replay-command.ts'
+import { PASSING_LOG } from '../../../results/report/message-lines.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../../../results/run.ts'
 import {
   files,
@@ -20,6 +21,8 @@ import {
 import { EnvironmentError } from '../../base/errors.ts'
 import { version } from '../../base/version.ts'
 import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
+import { judgeRun } from '../../judge/judge.ts'
+import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
 import { measureRunSize } from './size.ts'
 import type { Violation } from './violation.ts'
 
@@ -38,6 +41,14 @@ export interface Finding
   readonly savedTo?: string
 }
 
+interface Minimized {
+  readonly first: Violation
+  readonly smallest: Violation
+  readonly shrinkMs: number
+  /** The messages of the nearest run without a violation. */
+  readonly passingLog?: string | undefined
+}
+
 interface StoreOptions {
   readonly executor: Executor
   readonly effort: SearchEffort
@@ -50,7 +61,7 @@ interface StoreOptions {
  * @throws StoreError, EnvironmentError if it cannot be stored
  */
 export const storeFinding = async (
-  { first, smallest, shrinkMs }: { first: Violation; smallest: Violation; shrinkMs: number },
+  { first, smallest, shrinkMs, passingLog }: Minimized,
   { executor, effort, findings }: StoreOptions,
 ): Promise<Finding> => {
   const result =
@@ -73,11 +84,20 @@ export const storeFinding = async (
   }
   writeAtomically(folder, findingFiles.plan, formatPlan(plan))
   writeAtomically(folder, findingFiles.hunt, `${JSON.stringify(record, null, 2)}\n`)
-  const finding = { run, verdict, folder, report, plan, record }
+  const compared =
+    passingLog === undefined ? report : await addPassingLog(folder, verdict, passingLog)
+  const finding = { run, verdict, folder, report: compared, plan, record }
   if (findings === undefined) return finding
   const savedTo = join(findings, plan.system, nameFinding(plan))
   copyFinding(finding, savedTo)
   return { ...finding, savedTo }
+}
+
+/** Saves the log, and writes the reports again, so that they show where the two runs part. */
+const addPassingLog = async (folder: string, verdict: VerdictRecord, log: string) => {
+  writeAtomically(join(folder, files.logs), PASSING_LOG, log)
+  const { report } = await judgeRun({ path: folder, verdict }, DEFAULT_CHECK_LIMITS, 'report')
+  return report
 }
 
 /** Creates the plan that replays a run. */

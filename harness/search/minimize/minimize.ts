@@ -25,6 +25,7 @@ import { exactStrategy } from './exact-passes.ts'
 import { checkExactness, type Exactness } from './exactness.ts'
 import { type Finding, type SearchEffort, storeFinding } from './finding.ts'
 import { type CandidateRunner, Minimizer } from './minimizer.ts'
+import { findPassingLog } from './passing-run.ts'
 import { realTimeStrategy } from './real-time-passes.ts'
 import { minimizeSeveralRuns } from './several-runs.ts'
 import { simulationStrategy } from './simulation-passes.ts'
@@ -116,10 +117,17 @@ export const minimize = async (
         isEnough: () => now() >= begun + limitMs,
         signal,
       })
-  const exactness = isInspectable ? await checkExactness(smallest, candidates, signal) : undefined
-  candidates.removeFoldersExcept(smallest.result.folder)
+  const [checked, passingLog] = await Promise.all([
+    isInspectable ? checkExactness(smallest, candidates, signal) : undefined,
+    isDeterministic ? findPassingLog(smallest.run, candidates, signal) : undefined,
+  ])
+  const { replay: result = smallest.result, ...exactness } = checked ?? { message: '' }
+  candidates.removeFoldersExcept(result.folder)
   const shrinkMs = monotonicMs() - begun
-  const finding = await storeFinding({ first, smallest, shrinkMs }, options)
+  const finding = await storeFinding(
+    { first, smallest: { ...smallest, result }, shrinkMs, passingLog },
+    options,
+  )
   const confirmation = isInspectable ? await confirmFinding(smallest, executor, signal) : undefined
   if (isLate && !isInMemory)
     printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
@@ -128,7 +136,7 @@ export const minimize = async (
     candidates: candidates.count,
     mayHaveNeedlessFaults:
       !isInMemory && !minimizer.needsAllFaults && smallest.run.schedule.episodes.length > 0,
-    ...(exactness && { exactness }),
+    ...(checked && { exactness }),
     ...(confirmation && { confirmation }),
     ...(repeated?.runs && { repeated: withConfidenceInterval(repeated) }),
   }

@@ -33,12 +33,12 @@ export type Recorded =
 /** A run, its history, its verdict and, where they were kept, its logs. */
 export const recordedRun = async (
   name: Recorded,
-): Promise<Required<Omit<PageInput, 'messages' | 'replayCommand' | 'branches'>>> =>
+): Promise<Required<Omit<PageInput, 'messages' | 'passing' | 'replayCommand' | 'branches'>>> =>
   name === 'redis-sentinel-set' ? whole(name) : planned(name)
 
 const whole = async (
   name: string,
-): Promise<Required<Omit<PageInput, 'messages' | 'replayCommand' | 'branches'>>> => {
+): Promise<Required<Omit<PageInput, 'messages' | 'passing' | 'replayCommand' | 'branches'>>> => {
   const run = readRun(join(folder, name))
   const { history } = readHistory(join(folder, name, 'history.jsonl'))
   const logs = join(folder, name, 'logs')
@@ -49,7 +49,7 @@ const whole = async (
 
 const planned = async (
   name: Planned,
-): Promise<Required<Omit<PageInput, 'messages' | 'replayCommand' | 'branches'>>> => {
+): Promise<Required<Omit<PageInput, 'messages' | 'passing' | 'replayCommand' | 'branches'>>> => {
   const { history } = readHistory(join(folder, `${name}.jsonl`))
   const request: RunRequest = { ...common, ...requests[name] }
   const run: RunRecord = {

@@ -2,9 +2,8 @@
  * Shows the messages in the time window as a sequence diagram, with one column per node and time running down. When zoomed
  * out fully, the diagram starts at the selected operation or at the proof. The log is inflated only as far as needed.
  */
-import './messages.css'
 import { useEffect, useState } from 'preact/hooks'
-import { dropRepeats, isClient, type MessageLine, parseMessageLine } from '../../message-lines.ts'
+import { dropRepeats, type MessageLine, parseMessageLine } from '../../message-lines.ts'
 import { formatSeconds, printableLine } from '../../text.ts'
 import { readAttachmentBlocks } from '../data/attachments.ts'
 import { inflate } from '../data/inflate.ts'
@@ -12,6 +11,7 @@ import { Checkbox, SearchField, Select } from '../elements.tsx'
 import type { PanelProps } from '../run-data.ts'
 import { useSettledWindow, useView, type Window } from '../view-state.ts'
 import { listLogMarkers, MarkRow } from './logs.tsx'
+import { Arrow, CLIENTS, columnOf, Heads } from './sequence.tsx'
 
 interface Choice extends Window {
   readonly node: string
@@ -138,50 +138,19 @@ const findLines = async (
   return found
 }
 
-const CLIENTS = 'clients'
-const columnOf = (name: string): string => (isClient(name) ? CLIENTS : name)
-
-/** The width of a column, px. */
-const widthOf = (columns: readonly string[]): number =>
-  Math.max(24, Math.min(56, 400 / columns.length))
-const xOf = (columns: readonly string[], name: string): number =>
-  (columns.indexOf(columnOf(name)) + 0.5) * widthOf(columns)
-
-const Heads = ({ columns }: { readonly columns: readonly string[] }) => (
-  <div class="message heads">
-    <span />
-    <svg width={columns.length * widthOf(columns)} aria-hidden="true">
-      {columns.map((name) => (
-        <text key={name} x={xOf(columns, name)} y={13}>
-          {printableLine(name, 8)}
-        </text>
-      ))}
-    </svg>
-  </div>
-)
-
 interface RowProps extends Pick<PanelProps, 'view'> {
   readonly row: MessageLine
   readonly columns: readonly string[]
 }
 
 const Row = ({ row: { at, from, to, isLost, fate, text }, columns, view }: RowProps) => {
-  const [start, end] = [xOf(columns, from), xOf(columns, to ?? from)]
-  const back = end < start ? 7 : -7
-  const head = isLost ? `m-4 -4l8 8m0 -8l-8 8` : `l${back} -3v6l${-back} -3`
   const zoom = () => view.setWindow({ from: at - NEAR_NS, to: at + NEAR_NS })
   return (
     <div class={isLost ? 'message lost' : 'message'}>
       <button type="button" class="log-time" title="Show this moment" onClick={zoom}>
         {`${formatSeconds(at, 4)} s`}
       </button>
-      <svg width={columns.length * widthOf(columns)} aria-hidden="true">
-        <path
-          class="lifelines"
-          d={columns.map((name) => `M${xOf(columns, name)} 0v999`).join('')}
-        />
-        <path d={to === undefined ? `M${start - 2} 7h4v4h-4z` : `M${start} 9H${end}${head}`} />
-      </svg>
+      <Arrow columns={columns} from={from} to={to} isLost={isLost} />
       <bdi class="log-text">
         <span class="log-node">
           {printableLine(

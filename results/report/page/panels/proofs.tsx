@@ -1,7 +1,7 @@
 /** Shows each proof in full, then the longest linearizable prefix and the consistency levels. */
 import { FactList } from '../elements.tsx'
 import { PartialOrder } from '../proof/partial-order.tsx'
-import { ProofDetails, ProofView } from '../proof/proof-view.tsx'
+import { DrawingWithLegend, ProofDetails, ProofView } from '../proof/proof-view.tsx'
 import type { PanelProps } from '../run-data.ts'
 
 export const Proofs = ({ data: { page }, view }: PanelProps) => {
@@ -12,13 +12,14 @@ export const Proofs = ({ data: { page }, view }: PanelProps) => {
   )
   return (
     <>
-      {/* The first screen has the sentence and the drawing of the first proof, unless it has no operations to draw. */}
+      {/* The first screen has the sentence of the first proof and its cycle or drawing, unless it has no operations to draw. */}
       {first!.operations.length === 0 ? (
         <ProofView proof={first!} view={view} />
       ) : (
         <article class="proof">
           <h3>{first!.title}</h3>
-          <ProofDetails proof={first!} view={view} />
+          {first!.graph === undefined ? null : <DrawingWithLegend proof={first!} view={view} />}
+          <ProofDetails proof={first!.drawing ? { ...first!, graph: undefined } : first!} view={view} />
         </article>
       )}
       {others.map((proof, at) => (

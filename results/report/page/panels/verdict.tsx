@@ -8,9 +8,11 @@ import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { FateChart } from '../charts/fate-chart.tsx'
 import { FactList, LineList } from '../elements.tsx'
+import { CycleGraph } from '../proof/graph.tsx'
 import { DrawingWithLegend, ProofContext } from '../proof/proof-view.tsx'
 import type { PanelProps } from '../run-data.ts'
 import { LogRow } from './log-row.tsx'
+import { StoryDiagram } from './story.tsx'
 
 export const Verdict = ({ data: { page }, view }: PanelProps) => {
   const { headline, standing, figures, notes } = page
@@ -49,16 +51,17 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
       {page.fates !== undefined && page.timeline.isTimed && showsLoss(page) ? (
         <FateChart timeline={page.timeline} view={view} fates={page.fates} height={150} />
       ) : null}
-      {drawn === undefined ? (
-        <ProofLog {...page} />
-      ) : (
+      {drawn === undefined ? null : (
         <figure class="evidence">
-          <DrawingWithLegend proof={drawn} view={view} />
+          {drawn.graph === undefined ? (
+            <DrawingWithLegend proof={drawn} view={view} />
+          ) : (
+            <CycleGraph graph={drawn.graph} view={view} />
+          )}
           <figcaption>
             <p>
               <strong>{`${drawn.title}:`}</strong> <bdi>{drawn.summary}</bdi>
             </p>
-            <ProofLog {...page} />
             <ProofContext {...drawn.context} />
             {others.length === 0 ? null : (
               <p>
@@ -76,6 +79,7 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
           </figcaption>
         </figure>
       )}
+      {page.story === undefined ? null : <StoryDiagram story={page.story} />}
       {page.command === undefined ? null : <Command command={page.command} />}
       <FactList class="figures" facts={figures} />
       {isSettled ? reasons : null}
@@ -94,18 +98,6 @@ type Page = PanelProps['data']['page']
 /** Whether elements were lost, in which case the first screen includes the chart of element fates. */
 export const showsLoss = ({ outcome, fates }: Page): boolean =>
   outcome === 'violation' && fates !== undefined && fates.totals.lost + fates.totals.divergent > 0
-
-const ProofLog = ({ proofLines }: Page) =>
-  proofLines.length === 0 ? null : (
-    <>
-      <h4>From the node logs</h4>
-      <div class="log">
-        {proofLines.map((line) => (
-          <LogRow key={`${line.node} ${line.number}`} {...line} />
-        ))}
-      </div>
-    </>
-  )
 
 /** Shows harness problems, the reasons why checkers could not decide, and advice. */
 const Reasons = ({ outcome, reasons, lastLines, advice, problems }: Page) => {

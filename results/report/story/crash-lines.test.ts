@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { selectCrashLines } from './proof-logs.ts'
+import { selectCrashLines } from './crash-lines.ts'
 
 const logOf = (node: string) => {
   const lines = Array.from({ length: 100 }, (_, n) => ({

@@ -1,0 +1,28 @@
+/** Measures what a stored run has done, for the search that has started it. */
+import { join } from 'node:path'
+import type { History } from '../../checkers/core/history/history.ts'
+import { readExpectedAssertions } from '../../results/assertions.ts'
+import type { Evidence } from '../../results/report/story/story.ts'
+import type { RunRecord, VerdictRecord } from '../../results/run.ts'
+import { files } from '../../results/store.ts'
+import { type Activity, measureActivity } from './activity.ts'
+import { measureReactions } from './reactions.ts'
+import { listSituations } from './situations.ts'
+
+interface StoredRun {
+  readonly folder: string
+  readonly run: RunRecord
+  readonly verdict: VerdictRecord
+}
+
+export const measureStoredRun = (
+  { folder, run, verdict }: StoredRun,
+  history: History,
+  { logs = [] }: Evidence,
+): Activity => {
+  const lines = logs.flatMap((log) => log.lines)
+  const assertions = readExpectedAssertions(join(folder, files.logs))
+  const situations = listSituations(history, lines, assertions)
+  const activity = measureActivity({ run, verdict, assertions }, history, situations)
+  return { ...activity, reactions: measureReactions(history, lines) }
+}

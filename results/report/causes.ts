@@ -1,0 +1,72 @@
+/**
+ * Ordinary mistakes in a test's set-up, known by the standard words of their errors: status codes of HTTP, error codes of the operating
+ * system, and messages of container runtimes. A longer run or a second attempt cannot help with any of them.
+ */
+
+export interface Cause {
+  readonly pattern: RegExp
+  readonly advice: string
+}
+
+const status = (codes: string): RegExp =>
+  new RegExp(String.raw`(HTTP|: |status( code)? )\s*(${codes})\b`)
+
+/** Errors of operations. Any of them may also be a right answer, so they count only for an operation that never succeeds. */
+export const OPERATION_CAUSES: readonly Cause[] = [
+  {
+    pattern: status('401|403'),
+    advice:
+      'The service wants a login. In a test file, log in with "setup" and send the token with "headers" (docs/guides/applications.md).',
+  },
+  {
+    pattern: status('404|405'),
+    advice:
+      'The service lacks this route or method: compare the call with its routes. --client http needs the fixed routes of ' +
+      'docs/reference/compose.md; to call your own, write a test file (schism init).',
+  },
+  {
+    pattern: status('400|415|422'),
+    advice:
+      'The service rejects the request itself: compare its body and headers with what the route expects.',
+  },
+  {
+    pattern: /fetch failed.*(ECONNREFUSED (127\.0\.0\.1|::1):|ENOTFOUND|EAI_AGAIN)/,
+    advice:
+      'schism publishes no ports and no names on this machine. Call the service through "app", as in app.post(\'/orders\'), or give ' +
+      'your driver app.address(SERVICE).',
+  },
+]
+
+/** Reasons for which a run has failed or has no verdict. */
+export const RUN_CAUSES: readonly Cause[] = [
+  {
+    pattern: /executable file not found|exec: .*(no such file|permission denied)|exec format error/,
+    advice:
+      'The image cannot run this command. Correct "command" or "entrypoint", or add the program to the image.',
+  },
+  {
+    pattern: /has no data folder/,
+    advice:
+      'A disk fault needs the data in a volume. Give the service a volume of its own, or choose other faults.',
+  },
+  {
+    pattern: /listens only on (127\.|::1)/,
+    advice: 'Make the service listen on 0.0.0.0. In a container, nobody else can reach localhost.',
+  },
+  {
+    pattern: /listens on ports? \d.*, not on \d/,
+    advice: 'Correct the port under "ports" or "expose" in the compose file, or in the service.',
+  },
+  {
+    pattern: /the client program .* (ended with|printed|answered)/s,
+    advice:
+      'Correct the client program; its output is above. docs/guides/stdio-client.md describes what it must print.',
+  },
+  {
+    pattern: /its check threw for/,
+    advice: 'Correct the check of this invariant, so that it handles the answer above.',
+  },
+]
+
+export const findCause = (causes: readonly Cause[], text: string): Cause | undefined =>
+  causes.find(({ pattern }) => pattern.test(text))

@@ -1,0 +1,29 @@
+/** Selects the log lines that explain a crash. */
+import type { Anomaly } from '../../../checkers/core/checker.ts'
+import type { LogLine, NodeLog } from '../log-excerpt.ts'
+
+const CRASH_LINES_MAX = 10
+/** Log timestamps and the time of an exit come from different clocks, which may differ by this much. */
+const CLOCK_SLACK_NS = 1e9
+
+/**
+ * For an anomaly of one node that involves no operation, such as a crash, returns the lines around the error that the
+ * summary quotes. If it quotes none, returns the node's last lines before the anomaly.
+ */
+export const selectCrashLines = (
+  { node, time, summary }: Anomaly,
+  logs: readonly NodeLog[],
+): readonly LogLine[] => {
+  const lines = (logs.find((log) => log.node === node)?.lines ?? []).filter(
+    ({ text }) => text.trim() !== '',
+  )
+  const until = (slackNs: number) =>
+    lines.filter(({ at = 0 }) => at <= (time ?? Infinity) + slackNs)
+  const quoted = until(CLOCK_SLACK_NS).findLastIndex(
+    ({ text }) => text.length > 10 && summary.includes(text.trim().slice(0, 80)),
+  )
+  if (quoted < 0) return until(0).slice(-CRASH_LINES_MAX)
+  return until(CLOCK_SLACK_NS)
+    .slice(Math.max(0, quoted - CRASH_LINES_MAX / 2))
+    .slice(0, CRASH_LINES_MAX)
+}

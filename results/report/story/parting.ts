@@ -1,0 +1,52 @@
+/** Finds the first place where a run with a violation parts from the nearest run without one. */
+import { isClient } from '../message-lines.ts'
+import { isHitByFault, type Step } from './steps.ts'
+
+export interface Parting {
+  readonly step: Step
+  /** What the passing run has in its place, if anything. */
+  readonly instead: Step | undefined
+}
+
+/** Times, random IDs and the numbers of messages differ between any two runs. */
+const INCIDENTAL = /[\da-f-]*\d[\da-f-]{5,}|"(msg_id|in_reply_to)":\d+/g
+
+const toLink = ({ from, to }: Step): string =>
+  [from, to ?? ''].map((name) => (isClient(name) ? '' : name)).join()
+
+const toKey = (step: Step): string =>
+  `${toLink(step)} ${isHitByFault(step)} ${step.text.replaceAll(INCIDENTAL, '')}`
+
+/** Returns the steps that are left if each step of `others` cancels the first equal one. */
+const subtract = (steps: readonly Step[], others: readonly Step[]): readonly Step[] => {
+  const left = new Map<string, number>()
+  for (const key of others.map(toKey)) left.set(key, (left.get(key) ?? 0) + 1)
+  return steps.filter((step) => {
+    const key = toKey(step)
+    const count = left.get(key) ?? 0
+    left.set(key, count - 1)
+    return count <= 0
+  })
+}
+
+/**
+ * Compares the runs by what their nodes say, and not by when. Any change moves all later times a little, so the first difference of the
+ * two logs would be a heartbeat. O(steps).
+ * @param shown the steps of `failing` that concern the proof
+ */
+export const findParting = (
+  shown: readonly Step[],
+  failing: readonly Step[],
+  passing: readonly Step[],
+): Parting | undefined => {
+  const extra = new Set(subtract(failing, passing))
+  const step = shown.find((one) => extra.has(one))
+  if (step === undefined) return undefined
+  const distance = ({ sentAt }: Step): number => Math.abs(sentAt - step.sentAt)
+  const request = step.causes.find((cause) => cause === step.partner)
+  const answersSame = ({ partner }: Step) => !request || partner?.text === request.text
+  const [instead] = subtract(passing, failing)
+    .filter((other) => toLink(other) === toLink(step) && answersSame(other))
+    .toSorted((a, b) => distance(a) - distance(b))
+  return { step, instead }
+}

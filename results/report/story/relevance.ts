@@ -1,0 +1,147 @@
+/**
+ * Chooses the steps that concern a proof. A step is relevant if it mentions one of the proof's values, starts one of its calls, or lies
+ * on a chain of causes with such a step. Rare steps near the proof's moments fill the room that is left. This knows no system, and no
+ * word such as "leader".
+ */
+import { tally } from '../../tally.ts'
+import type { Span } from '../log-excerpt.ts'
+import { isClient } from '../message-lines.ts'
+import { isHitByFault, type Step, toShape } from './steps.ts'
+import { findTerms } from './terms.ts'
+
+export interface FocusCall {
+  /** When it has begun and ended, in ns. */
+  readonly span: Span
+  /** The words and numbers of its name and its input. */
+  readonly words: readonly string[]
+  readonly weight: number
+}
+
+export interface Focus {
+  /** The values of the proof, with their weights. */
+  readonly terms: ReadonlyMap<string, number>
+  readonly calls: readonly FocusCall[]
+  /** When these calls, the faults and the leader changes have begun or ended, in ns. */
+  readonly moments: readonly number[]
+  /** The node that has crashed or hangs, if the anomaly is of that kind. */
+  readonly node?: string | undefined
+}
+
+/** The share of its relevance that a step passes on to its effects, to its cause, and to its request or answer. */
+const PASSED_ON = { effect: 0.97, cause: 0.85, partner: 0.99 }
+/** What a step can get without a link to the proof. */
+const BONUS = { hitByFault: 0.3, rarePrint: 0.7, rareOther: 0.35, atNode: 0.6 }
+const MIN_RELEVANCE = 0.2
+/** The logs round their times, so a request may seem to precede its call by this much, ns. */
+const ROUNDING_NS = 1e5
+/** The first two steps with one text show a repetition. Each further one keeps this share of the relevance of the one before. */
+const REPEAT_SHARE = 0.4
+
+/** A node prints many lines about one event, and the first ones name it. Each keeps this share of the relevance of the one before. */
+const BURST = { gapNs: 3e8, share: 0.88 }
+
+/** Numbers each printed line within its burst, from 0. */
+const findPlacesInBursts = (steps: readonly Step[]): ReadonlyMap<Step, number> => {
+  const places = new Map<Step, number>()
+  const lastOfNode = new Map<string, Step>()
+  for (const step of steps.filter(({ isPrinted }) => isPrinted)) {
+    const last = lastOfNode.get(step.from)
+    places.set(step, last && step.at - last.at < BURST.gapNs ? places.get(last)! + 1 : 0)
+    lastOfNode.set(step.from, step)
+  }
+  return places
+}
+
+/** Finds the request with which each call begins. If several clients call at once, the words of the input tell which it is. */
+const findCallStarts = (steps: readonly Step[], { calls }: Focus): ReadonlyMap<Step, number> => {
+  const requests = steps.filter(({ from, to }) => to !== undefined && isClient(from))
+  const starts = new Map<Step, number>()
+  for (const { span, words, weight } of calls.toSorted((a, b) => b.words.length - a.words.length)) {
+    const [best] = requests
+      .filter((step) => !starts.has(step))
+      .filter(({ sentAt }) => span[0] - ROUNDING_NS <= sentAt && sentAt <= span[1])
+      .map((step) => ({ step, matches: findTerms(step.text, words).length }))
+      .toSorted((a, b) => b.matches - a.matches || a.step.sentAt - b.step.sentAt)
+    if (best !== undefined) starts.set(best.step, weight)
+  }
+  return starts
+}
+
+/** Returns how closely each step is linked to the proof, from 0 to 1. */
+const measureLinks = (
+  steps: readonly Step[],
+  focus: Focus,
+  rarityOf: (step: Step) => number,
+): ReadonlyMap<Step, number> => {
+  const terms = [...focus.terms.keys()]
+  const mentions = steps.map(({ text }) => findTerms(text, terms))
+  const counts = tally(mentions.flat())
+  // A term counts the more, the fewer steps mention it.
+  const weigh = (term: string, step: Step): number =>
+    focus.terms.get(term)! *
+    // In a routine step, an ambiguous term is probably a coincidence.
+    (focus.terms.get(term) === 1 ? 1 : rarityOf(step)) *
+    Math.min(1, 2 - (2 * Math.log(counts.get(term)!)) / Math.log(steps.length + 100))
+  const starts = findCallStarts(steps, focus)
+  const links = new Map(
+    steps.map((step, at) => {
+      // Other clients' reads of everything mention the wrong element, too.
+      const share = [step.from, step.to ?? ''].some(isClient) ? 0.4 : 1
+      return [
+        step,
+        Math.max(starts.get(step) ?? 0, ...mentions[at]!.map((term) => share * weigh(term, step))),
+      ]
+    }),
+  )
+  const pass = (from: Step, to: Step | undefined, share: number): void => {
+    if (to) links.set(to, Math.max(links.get(to)!, share * links.get(from)!))
+  }
+  for (const step of steps) for (const cause of step.causes) pass(cause, step, PASSED_ON.effect)
+  for (const step of steps.toReversed())
+    for (const cause of step.causes) pass(step, cause, PASSED_ON.cause)
+  for (const step of steps) pass(step, step.partner, PASSED_ON.partner)
+  return links
+}
+
+/**
+ * Returns at most `limit` steps with their partners, in the order of their times. O(steps × moments).
+ * @param others steps outside the proof's span, which only show what is usual
+ */
+export const chooseSteps = (
+  steps: readonly Step[],
+  focus: Focus,
+  limit: number,
+  others: readonly Step[],
+): readonly Step[] => {
+  const shapes = tally([...steps, ...others].map(toShape))
+  const rarityOf = (step: Step): number => shapes.get(toShape(step))! ** -0.3
+  const links = measureLinks(steps, focus, rarityOf)
+  const repeats = new Map<string, number>()
+  const placesInBursts = findPlacesInBursts(steps)
+  const rate = (step: Step): number => {
+    const { at, from, to, text, isPrinted } = step
+    const distanceS = Math.min(...focus.moments.map((moment) => Math.abs(moment - at))) / 1e9
+    const nearness = 0.5 + 0.5 * Math.exp(-distanceS)
+    const rarity = rarityOf(step)
+    const bonus =
+      nearness *
+        rarity *
+        (isPrinted ? BONUS.rarePrint * BURST.share ** placesInBursts.get(step)! : BONUS.rareOther) +
+      (isHitByFault(step) ? BONUS.hitByFault * rarity : 0) +
+      (focus.node && [from, to].includes(focus.node) ? BONUS.atNode * (2 * nearness - 1) : 0)
+    // A fault may hit thousands of heartbeats, which differ only in their numbers.
+    const key = links.get(step)! < MIN_RELEVANCE ? toShape(step) : `${from} ${to} ${text}`
+    const nth = (repeats.get(key) ?? 0) + 1
+    repeats.set(key, nth)
+    const isRoutine = nth > 2 && links.get(step)! < 0.7
+    return (links.get(step)! + bonus) * (isRoutine ? REPEAT_SHARE ** (nth - 2) : 1)
+  }
+  const ranked = steps
+    .map((step) => ({ step, relevance: rate(step) }))
+    .filter(({ relevance }) => relevance >= MIN_RELEVANCE)
+    .toSorted((a, b) => b.relevance - a.relevance)
+  const chosen = new Set<Step>()
+  for (const { step } of ranked)
+    if (chosen.size < limit) for (const one of [step, step.partner ?? step]) chosen.add(one)
+  return steps.filter((step) => chosen.has(step))
+}

@@ -1,0 +1,98 @@
+/** Reads the lines of a message log as steps, each with the earlier steps that have probably caused it. */
+
+import type { LogLine, Span } from '../log-excerpt.ts'
+import { dropRepeats, isClient, type MessageLine, parseMessageLine } from '../message-lines.ts'
+import type { MessagePiece } from '../message-pieces.ts'
+
+export interface Step extends MessageLine {
+  /** Whether it is a line of a node's log. */
+  readonly isPrinted?: true
+  /** When the message was sent, in ns. For an event within a node, it equals `at`. */
+  readonly sentAt: number
+  readonly causes: Step[]
+  /** The answer of a request, or the request of an answer. */
+  partner?: Step
+}
+
+/** A node that acts this soon after a message has arrived probably reacts to it, ns. */
+const PROMPT_NS = 5e6
+/** The logs of Maelstrom programs and of simulations round a latency to this, ns. */
+const ROUNDING_NS = 5e4
+/** A message that takes longer has been held up by a fault, ns. */
+const LATE_NS = 1e8
+/** Of a longer stretch of the log, only the start and the end are read. */
+const MAX_PIECES = 12
+
+export const isHitByFault = ({ isLost, at, sentAt }: Step): boolean =>
+  isLost || at - sentAt > LATE_NS
+
+const toStep = (line: MessageLine): Step => ({
+  ...line,
+  causes: [],
+  sentAt: line.at - 1e6 * (Number.parseFloat(line.fate) || 0),
+})
+
+/** Parses the lines of the span. O(bytes of the pieces that overlap it). */
+export const readSteps = (pieces: readonly MessagePiece[], [from, to]: Span): Step[] => {
+  const overlapping = pieces.filter(
+    ({ fromNs }, at) => fromNs <= to && (pieces[at + 1]?.fromNs ?? Infinity) >= from,
+  )
+  const isNew = dropRepeats()
+  return (
+    overlapping
+      .filter((_, at) => at < MAX_PIECES / 2 || at >= overlapping.length - MAX_PIECES / 2)
+      .flatMap(({ bytes }) => new TextDecoder().decode(bytes).split('\n'))
+      .flatMap((text) => parseMessageLine(text) ?? [])
+      .filter(({ at }) => from <= at && at <= to)
+      // On a connection, a repeated message is a new request. The nodes' logs have the lines that they print.
+      .filter((line) => (line.to ? findConnection(line) || isNew(line) : line.type !== 'prints'))
+      // These are schism's own questions for the leader.
+      .filter(
+        ({ from, to = '', type }) => !(type.startsWith('status') && [from, to].some(isClient)),
+      )
+      .map(toStep)
+  )
+}
+
+export const toPrintedStep = ({ at = 0, node, text }: LogLine): Step => ({
+  ...toStep({ at, from: node, to: undefined, isLost: false, fate: '', type: 'prints', text }),
+  isPrinted: true,
+})
+
+const findConnection = ({ fate }: MessageLine): string | undefined =>
+  /#\d+(?=( back)?$)/.exec(fate)?.[0]
+
+/**
+ * Sets `causes` and `partner`. An answer is caused by its request. Any other step, and an answer that has waited, reacts to what its node
+ * has just received: on the same connection, or on any. O(steps).
+ * @param steps in the order of their times
+ */
+export const linkSteps = (steps: readonly Step[]): void => {
+  const lastOnConnection = new Map<string | undefined, Step>()
+  const received = new Map<string, Step[]>()
+  for (const step of steps) {
+    const { from, to, sentAt, isLost, causes } = step
+    const connection = findConnection(step)
+    const isPrompt = ({ at }: Step): boolean => sentAt - at < PROMPT_NS
+    const before = lastOnConnection.get(connection)
+    const other = before?.from === from ? undefined : before
+    const request = step.fate.endsWith(' back') ? other : undefined
+    if (request !== undefined) [step.partner, request.partner] = [request, step]
+    const last = received.get(from)?.findLast(({ at }) => at <= sentAt + slackOf(step))
+    // A client follows its own plan, and a prompt answer has only its request as its cause.
+    const isFree = !isClient(from) && !(request && isPrompt(request))
+    const reactions = [other, last].filter((one) => isFree && one && isPrompt(one))
+    causes.push(...[...new Set([request, ...reactions])].filter((one) => one !== undefined))
+    if (connection !== undefined) lastOnConnection.set(connection, step)
+    if (to === undefined || isLost) continue
+    if (!received.has(to)) received.set(to, [])
+    received.get(to)!.push(step)
+  }
+}
+
+const slackOf = (step: Step): number =>
+  step.to === undefined || findConnection(step) ? 1000 : ROUNDING_NS
+
+/** Is the same for steps that differ only in their numbers. */
+export const toShape = ({ from, to, text }: Step): string =>
+  `${from} ${to} ${text.slice(0, 80).replaceAll(/[\da-f]*\d[\da-f]*/g, '#')}`

@@ -1,0 +1,126 @@
+/** The story of a double charge, among the traffic of a hundred other orders. */
+import { expect, test } from 'vitest'
+import { type EventInput, History } from '../../../checkers/core/history/history.ts'
+import { buildReportInput } from '../findings.ts'
+import { markdownReport } from '../markdown.ts'
+import { cutMessageLog } from '../message-pieces.ts'
+import { sampleRun } from '../sample.test-helper.ts'
+import { type Evidence, tellStory } from './story.ts'
+import { describeRow } from './story-text.ts'
+import { shortenAroundTerms } from './terms.ts'
+
+type Line = readonly [atS: number, text: string]
+
+const toPieces = (lines: readonly Line[]) => {
+  const sorted = lines.toSorted((a, b) => a[0] - b[0])
+  return cutMessageLog(
+    Buffer.from(sorted.map(([at, text]) => `${at.toFixed(6)} ${text}\n`).join('')),
+  )
+}
+
+/** Each message takes 0.1 ms, and causes the next. Only the first of them names the order. */
+const listOrderLines = (order: number, atS: number, answerS = 0.0001): readonly Line[] =>
+  [
+    `clients -> api (0.100 ms, #1) POST /orders order-${order}`,
+    `api -> db (0.100 ms, #2) INSERT row ${1000 + order}`,
+    'db -> api (0.100 ms, #2 back) INSERT 0 1',
+    'api -> payments (0.100 ms, #3) POST /charges',
+  ]
+    .map((text, nth): Line => [atS + (nth + 1) / 10_000, text])
+    .concat([
+      [
+        atS + 0.0004 + answerS,
+        `payments -> api (${1000 * answerS} ms, #3 back) 201 charge ${order}`,
+      ],
+    ])
+
+const others = Array.from({ length: 100 }, (_, nth) =>
+  listOrderLines(100 + nth, 1.01 + nth / 50),
+).flat()
+const retry: readonly Line[] = [[2.005, 'api -> payments (0.100 ms, #4) POST /charges order-7']]
+const failing = [
+  ...others,
+  ...listOrderLines(7, 1).slice(0, 4),
+  [1.0005, 'payments -x api (dropped by a fault, #3 back) 201 charge 7'] as const,
+  ...retry,
+]
+const passing = [
+  [0, 'schism : note the same run passes'] as const,
+  ...others,
+  ...listOrderLines(7, 1),
+]
+
+const events: readonly EventInput[] = [
+  { type: 'invoke', process: 0, f: 'add', value: 'order-7', time: 1e9 },
+  { type: 'ok', process: 0, f: 'add', value: 'order-7', time: 1.001e9 },
+  { type: 'invoke', process: 1, f: 'read', value: null, time: 3.1e9 },
+  {
+    type: 'ok',
+    process: 1,
+    f: 'read',
+    value: ['order-100', 'order-7', 'a', 'b', 'order-7'],
+    time: 3.2e9,
+  },
+]
+const history = History.from(events)
+const { run, verdict: sample } = sampleRun('set', { seconds: 20, rate: 1 })
+const anomaly = {
+  checker: 'set',
+  type: 'duplicated',
+  summary: '[@all](https://localhost) <b>',
+  ops: [0, 2],
+  elements: ['order-7'],
+}
+const verdict = { ...sample, anomalies: [anomaly] }
+
+const tell = (evidence: Evidence, limit = 8) =>
+  tellStory(buildReportInput(run, verdict, history), history, evidence, { limit, width: 80 })
+
+test('a story has the call, what it has caused, the retry and the wrong read, and no other order', () => {
+  expect(tell({ messages: toPieces(failing) }, 6)!.rows.map(describeRow)).toEqual([
+    'process 0: add "order-7"; ok after 1.00 ms',
+    'clients → api #1: POST /orders order-7',
+    'api → db #2: INSERT row 1007 ⇒ INSERT 0 1',
+    'api → payments #3: POST /charges',
+    'payments → api #3 (lost: dropped by a fault): 201 charge 7',
+    'api → payments #4: POST /charges order-7',
+    'process 1: read "order-7" twice (5 items); ok after 100 ms ← wrong',
+  ])
+})
+
+test('it marks the first row that the passing run lacks', () => {
+  const story = tell({ messages: toPieces(failing), passing: toPieces(passing) })!
+  expect(story.comparison).toBe('the same run passes')
+  expect(story.rows.filter(({ parting }) => parting)).toMatchObject([
+    { text: '201 charge 7', parting: 'in the passing run, this arrives at once' },
+  ])
+})
+
+test('it chooses a log line by its value, whatever its words and however many others there are', () => {
+  const lines = Array.from({ length: 1000 }, (_, number) => ({
+    ...{ node: 'worker', number, at: 1e9 + number * 2e6 },
+    text: number === 700 ? 'skipping order-7' : `leader discards error order-${1000 + number}`,
+  }))
+  const { rows } = tell({ logs: [{ node: 'worker', total: 1000, unreadBytes: 0, lines }] })!
+  expect(rows.filter(({ kind }) => kind === 'print').map(({ text }) => text)).toEqual([
+    'skipping order-7',
+  ])
+})
+
+test('there is no story if it would only repeat the proof', () => {
+  expect(tell({})).toBeUndefined()
+})
+
+test('a shortened text keeps the wrong element', () => {
+  const text = `[${Array.from({ length: 500 }, (_, nth) => `order-${nth}`)}]`
+  const short = shortenAroundTerms(text, ['order-333'], 120)
+  expect(short).toMatch(/^\[order-0,.* … .*,order-333,.*…$/)
+  expect(short.length).toBeLessThan(130)
+})
+
+test('on the Markdown page, nothing that the system says becomes markup', () => {
+  const messages = toPieces([[1.5, 'api -> db (0.100 ms, #1) order-7 ```` ![x](y)']])
+  const page = markdownReport({ run, verdict, history, folder: '', messages })
+  expect(page).toContain(String.raw`\[@&#8203;all\](https:&#8203;//localhost) \<b\>`)
+  expect(page).toMatch(/^`````text\n.*order-7 ```` !\[x\]\(y\)\n.*^`````$/ms)
+})
