@@ -1,5 +1,5 @@
 /** Bundles a TypeScript or JavaScript file and its imports into one module that Node can run. */
-import { isAbsolute } from 'node:path'
+import { dirname, isAbsolute, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { stripVTControlCharacters } from 'node:util'
 import type { Plugin, RolldownLog } from 'rolldown'
@@ -12,6 +12,8 @@ export interface BundleRequest {
   readonly text?: string
   /** Compile-time substitutions: maps an expression in the source to the source text that replaces it. */
   readonly define?: Readonly<Record<string, string>>
+  /** Whether the source map has absolute paths. The bundle then differs from host to host. */
+  readonly hasAbsoluteSources?: boolean
   /** Packages that the bundle imports by name at run time. */
   readonly external?: readonly string[]
   /** Returns the file to bundle for an imported package, or undefined to let the bundler find it. Same arguments as `outside`. */
@@ -67,6 +69,9 @@ export const bundle = async (request: BundleRequest): Promise<string> => {
     const { output } = await built.generate({
       format: 'esm',
       sourcemap: 'inline',
+      ...(request.hasAbsoluteSources && {
+        sourcemapPathTransform: (source, map) => resolve(dirname(map), source),
+      }),
       codeSplitting: false,
     })
     const missing = logs.find(({ code }) => code === 'UNRESOLVED_IMPORT')

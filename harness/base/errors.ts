@@ -79,7 +79,11 @@ export class EnvironmentError extends Error {
  * Thrown by a client that is itself broken, whatever the tested system does. The operation is indeterminate (`info`),
  * and the run ends, because further operations would say nothing about the system.
  */
-export class BrokenClient extends EnvironmentError {}
+export class BrokenClient extends EnvironmentError {
+  constructor(message: string) {
+    super(message, 'broken-client')
+  }
+}
 
 /**
  * The system does not serve requests. At the start of a run this is an infrastructure failure; at the end it is an
@@ -117,6 +121,35 @@ export class Interrupted extends Error {
 export class UsageError extends Error {
   override readonly name = 'UsageError'
 }
+
+/** Several mistakes in one input. The command line prints one line for each. */
+export class UsageErrors extends UsageError {
+  constructor(readonly lines: readonly string[]) {
+    super(lines.join('\n'))
+  }
+}
+
+/** Returns the results of all checks. @throws UsageErrors with the mistakes that any of them has found */
+export const checkAll = <T>(checks: readonly (() => T)[]): T[] => {
+  const lines: string[] = []
+  const results = checks.flatMap((check) => {
+    try {
+      return [check()]
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error
+      lines.push(...(error instanceof UsageErrors ? error.lines : [error.message]))
+      return []
+    }
+  })
+  if (lines.length > 0) throw new UsageErrors(lines)
+  return results
+}
+
+/** Says why a file cannot be read, without the name of the system call. */
+export const describeUnreadable = (path: string, error: unknown): string =>
+  Object(error).code === 'ENOENT'
+    ? `${path}: no such file`
+    : `${path}: cannot be read: ${messageOf(error)}`
 
 /** The message of any thrown value, on one line. */
 export const messageOf = (error: unknown): string =>

@@ -15,7 +15,7 @@ import type { Reason } from '../../results/outcome.ts'
 import { isMissingOrEmpty } from '../../results/regular-file.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
-import { messageOf, UsageError } from '../base/errors.ts'
+import { describeUnreadable, UsageError } from '../base/errors.ts'
 
 /**
  * A run or history file to check, with the settings of the check. Without `choice`, a run is checked by its workload's
@@ -129,6 +129,6 @@ const isFolder = (path: string): boolean => {
   try {
     return statSync(path).isDirectory()
   } catch (error) {
-    throw new UsageError(`${path}: cannot be read: ${messageOf(error)}`)
+    throw new UsageError(describeUnreadable(path, error))
   }
 }

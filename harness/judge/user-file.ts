@@ -12,6 +12,7 @@ import { BundleError, type BundleRequest, bundle } from '../base/bundle.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { findDeclarationProblem } from '../base/options.ts'
 import { toRunningFile } from '../base/packed.ts'
+import { addBundle, describePlaceOf } from '../base/source-places.ts'
 import { withTempFolder } from '../base/temp-folder.ts'
 import { pathInPackage } from '../base/version.ts'
 
@@ -47,6 +48,7 @@ const textOf = async (path: string, file: string): Promise<string> => {
   try {
     return await bundle({
       file,
+      hasAbsoluteSources: true,
       define: {
         'import.meta.filename': JSON.stringify(file),
         'import.meta.dirname': JSON.stringify(dirname(file)),
@@ -67,9 +69,11 @@ const load = (path: string, text: string): Promise<Exports> =>
   withTempFolder(async (folder) => {
     const module = join(folder, 'system.mjs')
     await writeFile(module, text)
-    return import(pathToFileURL(module).href)
+    const { href } = pathToFileURL(module)
+    addBundle(href, text)
+    return import(href)
   }).catch((error: unknown) => {
-    throw new UsageError(`${path}: cannot be loaded: ${messageOf(error)}`)
+    throw new UsageError(`${path}: cannot be loaded: ${messageOf(error)}${describePlaceOf(error)}`)
   })
 
 /** The required members of each kind of plug-in, and their types. */
@@ -130,7 +134,7 @@ const checkMembers = (kind: keyof typeof members, path: string, found: unknown):
   for (const [name, type] of Object.entries(members[kind]))
     if (typeof plugIn[name] !== type || plugIn[name] === null)
       throw new UsageError(
-        `${path}: ${name}: expected ${type === 'string' ? 'text' : `a ${type}`}, found ${kindOf(plugIn[name])}`,
+        `${path}: ${name}: expected ${type === 'string' ? 'text' : `${type === 'object' ? 'an' : 'a'} ${type}`}, found ${kindOf(plugIn[name])}`,
       )
 }
 

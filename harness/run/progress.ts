@@ -20,6 +20,7 @@ export class Progress {
   private readonly active = new Set<string>()
   private primaries: readonly string[] = []
   private phase = ''
+  private printedAt = this.begun
   private timer: NodeJS.Timeout | undefined
 
   constructor(private quiet: 'quiet' | 'loud') {}
@@ -34,6 +35,7 @@ export class Progress {
   printLine(text: string): void {
     if (this.quiet === 'quiet') return
     const at = chalk.dim(`${((monotonicMs() - this.begun) / 1000).toFixed(1).padStart(6)} s`)
+    this.printedAt = monotonicMs()
     this.eraseStatus()
     process.stderr.write(`${at}  ${text}\n`)
   }
@@ -107,9 +109,12 @@ export class Progress {
     const { ok, fail, info } = this.counts
     const faults = this.active.size === 0 ? '' : `  ${chalk.yellow([...this.active].join(', '))}`
     const leads = this.primaries.length === 0 ? '' : `  leader: ${this.primaries.join(', ')}`
-    const text = `${this.phase || 'set-up'}  ${ok} ok  ${fail} fail  ${info} info${faults}${leads}`
+    const counts = `${this.phase}  ${ok} ok  ${fail} fail  ${info} info${faults}${leads}`
+    const text = this.phase === '' ? 'setting up the cluster' : counts
     if (!this.terminal) {
-      this.printLine(text)
+      // A build or a slow start says more itself.
+      if (this.phase !== '' || monotonicMs() - this.printedAt >= STATUS_MS.plain / 2)
+        this.printLine(text)
       return
     }
     const seconds = ((monotonicMs() - this.begun) / 1000).toFixed(0)

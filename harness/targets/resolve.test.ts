@@ -205,7 +205,7 @@ describe('services of a compose file', () => {
   })
 
   test.each<[string, Partial<ComposeSystem>, RegExp]>([
-    ['a missing compose file', { compose: ['none.yml'] }, /^none\.yml: cannot be read: ENOENT/],
+    ['a missing compose file', { compose: ['none.yml'] }, /^none\.yml: no such file$/],
     [
       'an unknown service',
       { services: ['nod'] },

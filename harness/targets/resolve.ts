@@ -2,6 +2,7 @@
  * Resolves the system under test: a name in the catalog, a TypeScript file, a test, compose services, a program, or a list of hosts.
  */
 
+import { existsSync, statSync } from 'node:fs'
 import { basename, extname, isAbsolute, join, resolve } from 'node:path'
 import { defined } from '../../results/defined.ts'
 import type { SystemSpec } from '../../results/run.ts'
@@ -17,6 +18,7 @@ import {
   requirePlugIn,
 } from '../base/catalog.ts'
 import { kindOfDefinition } from '../base/define.ts'
+import { UsageError } from '../base/errors.ts'
 import { hideVariables, revealVariables } from '../base/secret-references.ts'
 import type { OwnFiles } from '../judge/input.ts'
 import { addDefinitions, isTest, withOwnPlugIns } from '../judge/own-plug-ins.ts'
@@ -88,6 +90,7 @@ const findSystem = async (
   if (typeof given !== 'string')
     return findComposeSystem(mapPaths(given, at) as typeof given, hidden, catalog, variables)
   const source = { file: findPlugInFile('systems', given) ?? resolve(at(given)) }
+  refuseOtherFiles(given, at(given), catalog)
   if (!looksLikeFile(given)) {
     const system = requirePlugIn('system', catalog.systems, given)
     return { spec: { system: given }, system, catalog, source, remarks: [] }
@@ -97,11 +100,33 @@ const findSystem = async (
     const extended = addDefinitions(catalog, at(given), exports)
     return findTestSystem(exports.default, { given, file: at(given) }, extended, variables)
   }
+  if (['actions', 'compose'].some((field) => field in Object(exports.default)))
+    throw new UsageError(
+      `${at(given)}: expected export default defineTest({…}), with defineTest from 'schism/test'`,
+    )
   checkDefinition('system', at(given), exports.default)
   const name = basename(given, extname(given))
   const system = completeSystem(exports.default as System, source.file)
   const extended = addDefinitions(catalog, at(given), exports)
   return { ...addToCatalog({ name, system }, given, extended), source, remarks: [] }
+}
+
+/** @throws UsageError if the argument names a file or folder that is neither a test nor a system */
+const refuseOtherFiles = (given: string, path: string, { systems }: Catalog): void => {
+  if (systems.has(given)) return
+  if (/\.ya?ml$/.test(given))
+    throw new UsageError(
+      `${given}: expected a test file that names this file; "schism init" writes one. For a database or a queue, --compose ${given} --client NAME also works`,
+    )
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory())
+    throw new UsageError(
+      `${given}: found a folder; expected a test file, such as ${join(given, 'app.schism.js')}`,
+    )
+  const file = ['.schism.js', '.schism.ts', '.js', '.ts']
+    .map((end) => given + end)
+    .find((name) => existsSync(path + name.slice(given.length)))
+  if (file !== undefined && !existsSync(path))
+    throw new UsageError(`${given}: no such file; did you mean "${file}"?`)
 }
 
 /** @param userSystem what the run records */

@@ -9,6 +9,7 @@ import type { Engine } from '../shared/engine/engine.ts'
 import { requireAbilities } from './abilities.ts'
 import type { Agent } from './agent.ts'
 import { runCommand } from './channel.ts'
+import { listListeners } from './listeners.ts'
 import { readLastLines } from './logs.ts'
 import type { DockerNode } from './node.ts'
 import type { OpenTunnel } from './tunnel/tunnel.ts'
@@ -73,12 +74,8 @@ export const execInNode = async (
   throw new EnvironmentError(`${name}: ${argv.join(' ')} ended with ${exitCode}: ${reason}`)
 }
 
-/** Lists a node's listening TCP ports. Skips loopback sockets, such as the engine's DNS server, which clients cannot reach. */
+/** Lists the ports on which clients can reach a node. */
 const listPorts = async (agent: Agent, networkPid: number): Promise<readonly number[]> => {
-  const sockets = await agent.runIn(networkPid, ['ss', '-Hltn'])
-  const ports = sockets.split('\n').flatMap((line) => {
-    const [, address = '', port] = /^LISTEN\s+\d+\s+\d+\s+(\S+):(\d+)\s/.exec(line) ?? []
-    return port === undefined || /^(127\.|\[::1\]|\[::ffff:127\.)/.test(address) ? [] : [+port]
-  })
-  return [...new Set(ports)].toSorted((a, b) => a - b)
+  const listeners = await listListeners(agent, networkPid)
+  return [...new Set(listeners.flatMap(({ port, isLocal }) => (isLocal ? [] : port)))]
 }

@@ -23,6 +23,7 @@ import { syncVolumes } from './disks/storage.ts'
 import { ExitWatcher } from './exits.ts'
 import { createNodeLogs } from './follow.ts'
 import { joinClocks, joinDisks, joinProcesses, joinResources } from './join-hosts.ts'
+import { explainRefusal, listListeners } from './listeners.ts'
 import { readOutput, saveLogs } from './logs.ts'
 import { createNodeNetwork } from './network.ts'
 import { containerName, type DockerNode, writeFiles } from './node.ts'
@@ -71,6 +72,18 @@ const onHosts = <T>(
     return { names: hostNodes.map(({ name }) => name), capability: make(engine, agent, hostNodes) }
   })
 
+/** What a slow start needs in order to say why it waits. */
+const describeStart = ({ request: { systemName, progress }, nodes, hosts }: ClusterParts) => ({
+  systemName,
+  progress,
+  explainRefusal: async (name: string, port: number): Promise<string | undefined> => {
+    const { engine, networkPid } = findNode(nodes, name)
+    const { agent } = hosts.find((host) => host.engine === engine)!
+    // A node that has just ended has no sockets to list.
+    return explainRefusal(await listListeners(agent, networkPid).catch(() => []), port)
+  },
+})
+
 const createAssertions = ({ request: { system, hasAssertions }, nodes, helpers }: ClusterParts) => {
   const all = hasTemplate(system) ? [...nodes, ...helpers] : nodes
   return hasAssertions || hasTemplate(system)
@@ -80,7 +93,7 @@ const createAssertions = ({ request: { system, hasAssertions }, nodes, helpers }
 
 export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
   const { hosts, peers, helpers, facts, request, host, tunnel } = parts
-  const { system, systemName } = request
+  const { system } = request
   const own = system.members(request.nodes).length
   const nodes = parts.nodes.slice(0, own)
   const outside = new Set(parts.nodes.slice(own).map(({ name }) => name))
@@ -98,6 +111,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
   let begun: Date | undefined
   const contact = new EngineContact(hosts, tunnel)
   const askedNodes = new ContactedNodeTracker()
+  const waiting = { ...describeStart(parts), nodes, helpers, askedNodes }
   const running: RunningCluster = {
     nodes: peers.slice(0, own).map((peer) => askedNodes.watch(peer)),
     helpers: parts.helperPeers.map((peer) => askedNodes.watch(peer)),
@@ -125,8 +139,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
     primaries: () => askPrimaries(request, running),
     awaitReady: async (deadlineMs, signal) => {
       const ask = (either: AbortSignal) => system.ready(running, either)
-      const isStart = synced === undefined
-      await awaitReady({ systemName, nodes, helpers, isStart, askedNodes, deadlineMs, signal, ask })
+      await awaitReady({ ...waiting, isStart: synced === undefined, deadlineMs, signal, ask })
       // Sync the disks once after the first start, so that a power failure cannot lose the files written during setup.
       synced ??= syncAllVolumes(parts)
       await synced

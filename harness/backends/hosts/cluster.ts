@@ -39,8 +39,8 @@ export const connectToHosts = (
           return
         } catch (error) {
           const reason = messageOf(error)
-          if (error instanceof UsageError || error instanceof BrokenClient)
-            throw new EnvironmentError(`not ready: ${reason}`)
+          if (error instanceof BrokenClient) throw error
+          if (error instanceof UsageError) throw new EnvironmentError(`not ready: ${reason}`)
           if (cluster.uptimeMs() > deadline) throw new NotReady(`not ready: ${reason}`, reason)
         }
     },

@@ -5,6 +5,7 @@
 import { findLoggedError } from '../../../checkers/shared/log-patterns.ts'
 import { type Clock, milliseconds, sleep } from '../../base/clock.ts'
 import { BrokenClient, messageOf, NotReady, UsageError } from '../../base/errors.ts'
+import { cleanText } from '../../base/foreign-text.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
 import { type RestartableNode, Restarts } from './restarts.ts'
 
@@ -36,6 +37,10 @@ export interface ReadyRequest {
    * check that fails at one node leaves its requests to the others running, and on a busy machine these pile up.
    */
   readonly backsOff?: boolean
+  /** Says why a node refuses connections on a port, if its sockets show that. */
+  readonly explainRefusal?: (node: string, port: number) => Promise<string | undefined>
+  /** Gets a line when the first start takes long. */
+  readonly progress?: (line: string) => void
   readonly deadlineMs: number
   readonly signal: AbortSignal
   /** The readiness check: resolves if the system is ready, and otherwise throws the reason. */
@@ -110,10 +115,12 @@ const withStartCheck = (request: ReadyRequest): ReadyRequest => {
 
 /** Repeats the readiness check. Returns undefined once it passes, or the last failure when the signal aborts. */
 const pollReadiness = async (
-  { ask, askedNodes, clock, backsOff }: ReadyRequest,
+  request: ReadyRequest,
   signal: AbortSignal,
 ): Promise<Failure | undefined> => {
+  const { ask, askedNodes, clock, backsOff } = request
   const begun = clock.now()
+  const slowStart = request.isStart ? new SlowStart(request) : undefined
   let failure: Failure | undefined
   while (!signal.aborted) {
     const reason = await checkReadiness(ask, signal)
@@ -121,11 +128,48 @@ const pollReadiness = async (
     // Keep the previous failure: this check was cut short by the deadline, so its error explains nothing.
     if (signal.aborted) break
     failure = { reason, asked: askedNodes?.last }
+    if (slowStart?.isDue) await slowStart.examine(reason)
     const grown = backsOff ? Math.round(BACK_OFF_SHARE * (clock.now() - begun)) : 0
     const pause = Math.max(milliseconds(POLL_MS), Math.min(grown, milliseconds(MAX_POLL_MS)))
     await sleep(clock, pause, signal)
   }
   return failure ?? { reason: NO_ANSWER, asked: askedNodes?.last }
+}
+
+/** How often a slow start says what it waits for. */
+const EXAMINATION_MS = 5000
+/** A server that sets itself up may listen elsewhere for a while, but it prints lines meanwhile. */
+const QUIET_EXAMINATIONS = 3
+
+/** Says what a start waits for, and ends it if a node has settled on another address than the clients use. */
+class SlowStart {
+  private examinedAt: number
+  private lastState = ''
+  private repeats = 0
+
+  constructor(private readonly request: ReadyRequest) {
+    this.examinedAt = request.clock.now()
+  }
+
+  get isDue(): boolean {
+    return this.request.clock.now() - this.examinedAt >= milliseconds(EXAMINATION_MS)
+  }
+
+  /** @throws NotReady if more time cannot help */
+  async examine(reason: string): Promise<void> {
+    const { nodes, clock, progress, explainRefusal, systemName } = this.request
+    this.examinedAt = clock.now()
+    const [, address, port] = /ECONNREFUSED ([\d.]+):(\d+)/.exec(reason) ?? []
+    const node = nodes.find((one) => one.address === address)
+    const why = node && (await explainRefusal?.(node.name, Number(port)))
+    const told = why ? `${reason}: ${why}` : reason
+    const state = why ? `${told} ${await node.readLastLines(3)}` : told
+    this.repeats = state === this.lastState ? this.repeats + 1 : 0
+    this.lastState = state
+    if (this.repeats === 0) progress?.(`waiting: ${cleanText(told)}`)
+    if (why && this.repeats >= QUIET_EXAMINATIONS)
+      throw new NotReady(`${systemName} is not ready: ${told}`, told, await quoteLogs([node]))
+  }
 }
 
 const watchForExits = async (

@@ -1,9 +1,11 @@
 /** Runs a test's actions and queries as the clients of a run. On virtual time, this code runs under the supervisor. */
+
 import { isPlainObject } from '../../../checkers/core/js-values.ts'
 import { FAILED_ASSERTION, quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { BrokenClient, DefiniteError, messageOf } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
+import { describePlaceOf } from '../../base/source-places.ts'
 import type { Client } from '../../plugin/client.ts'
 import type { Protocol, Target } from '../../plugin/protocol.ts'
 import { noClient } from '../../targets/no-client.ts'
@@ -32,6 +34,12 @@ export const toJson = (value: unknown): Json =>
     }) ?? 'null',
   )
 
+/** Other type errors may come from an answer that the system has got wrong. */
+const isMistake = (error: unknown): error is Error =>
+  error instanceof ReferenceError ||
+  error instanceof BrokenClient ||
+  (error instanceof TypeError && /^app\.\w+ is not a function/.test(error.message))
+
 /** Runs a function of the test. `place` names it in errors. */
 const perform = async <T>(place: string, context: CallContext, work: (app: App) => T) => {
   const call = new AppCall(context)
@@ -43,11 +51,12 @@ const perform = async <T>(place: string, context: CallContext, work: (app: App) 
       )
     return result instanceof Response ? await call.readResponse(result) : result
   } catch (error) {
-    if (error instanceof ReferenceError || error instanceof BrokenClient)
-      throw new BrokenClient(`${place}: ${error.message}`)
+    if (isMistake(error))
+      throw new BrokenClient(`${place}: ${error.message}${describePlaceOf(error)}`)
     // `fetch` says only "fetch failed".
-    if (!(error instanceof TypeError) || error.cause === undefined) throw error
-    throw new Error(`${error.message}: ${messageOf(error.cause)}`)
+    if (!(error instanceof TypeError)) throw error
+    const cause = error.cause === undefined ? '' : `: ${messageOf(error.cause)}`
+    throw new Error(`${error.message}${cause}${describePlaceOf(error)}`)
   }
 }
 

@@ -1,4 +1,5 @@
 /** The invariants of a test. Each pairs a query or some actions with a checker of `checkers/data-types/invariants/`. */
+
 import type { Operation } from '../../../checkers/core/history/history.ts'
 import { copyValue, formatValue } from '../../../checkers/core/js-values.ts'
 import { NotInModel } from '../../../checkers/core/model.ts'
@@ -20,6 +21,7 @@ import {
   listMissingEffects,
 } from '../../../checkers/data-types/invariants/effects.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
+import { describePlaceOf } from '../../base/source-places.ts'
 import { adaptModel, type Model, type ModelCall } from '../../judge/own-model.ts'
 import { describeAssertion, isAssertionError } from './client.ts'
 import type { Invariant, Query } from './types.ts'
@@ -57,7 +59,9 @@ const toCondition =
       result = check(copyValue(value) as never, context)
     } catch (error) {
       if (isAssertionError(error)) return describeAssertion(error)
-      throw new NotInModel(`its check threw for ${quoteValue(value)}: ${messageOf(error)}`)
+      throw new NotInModel(
+        `its check threw for ${quoteValue(value)}: ${messageOf(error)}${describePlaceOf(error)}`,
+      )
     }
     if (result === false) return 'the invariant is false'
     if (result === true || (result === undefined && hasAssertions(check))) return undefined

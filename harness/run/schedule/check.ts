@@ -4,7 +4,7 @@
  */
 import type { z } from 'zod'
 import type { PlannedEpisode, QuietWindow, Schedule, Trigger } from '../../../results/schedule.ts'
-import { UsageError } from '../../base/errors.ts'
+import { checkAll, UsageError, UsageErrors } from '../../base/errors.ts'
 import { findPatternProblem } from '../../base/patterns.ts'
 import { suggestion } from '../../base/suggestion.ts'
 import type { Fault } from '../../plugin/fault.ts'
@@ -42,16 +42,26 @@ export const checkSchedule = (
   schedule: Schedule,
   context: ScheduleContext,
 ): Schedule => {
-  const episodes = schedule.episodes.map((episode, place): PlannedEpisode => {
+  const planned = schedule.episodes
+  const episodes: PlannedEpisode[] = []
+  const checkEpisode = (episode: PlannedEpisode, place: number): readonly (() => unknown)[] => {
     const where = `${source}: episodes.${place}`
-    checkTrigger(`${where}.when`, episode.when, schedule.episodes, context)
-    checkTrigger(`${where}.until`, episode.until, schedule.episodes, context)
-    checkTrigger(`${where}.aim`, episode.aim, schedule.episodes, context)
-    return { ...episode, plan: checkEpisodePlan(where, episode, context) }
-  })
-  checkUniqueNames(source, episodes)
-  checkTimes(source, episodes, schedule.quiet ?? [], context)
-  checkOverlaps(source, episodes)
+    return [
+      ...(['when', 'until', 'aim'] as const).map(
+        (field) => () => checkTrigger(`${where}.${field}`, episode[field], planned, context),
+      ),
+      () => episodes.push({ ...episode, plan: checkEpisodePlan(where, episode, context) }),
+    ]
+  }
+  // The times of an episode mean nothing while it waits for an unknown one.
+  const hasTriggers = planned.some(({ when }) => when !== undefined)
+  const checkWhole = [
+    () => checkUniqueNames(source, planned),
+    () => checkTimes(source, planned, schedule.quiet ?? [], context),
+    () => checkOverlaps(source, planned),
+  ]
+  checkAll([...planned.flatMap(checkEpisode), ...(hasTriggers ? [] : checkWhole)])
+  if (hasTriggers) checkAll(checkWhole)
   return { ...schedule, episodes }
 }
 
@@ -91,7 +101,7 @@ export const checkPlan = (
       `${where}.fault: unknown fault ${JSON.stringify(name)}${suggestion(name, [...faults.keys()])}`,
     )
   const parsed = fault.schema.safeParse(plan)
-  if (!parsed.success) throw new UsageError(formatFirstIssue(parsed.error, [where, 'plan']))
+  if (!parsed.success) throw new UsageErrors(formatIssues(parsed.error, [where, 'plan']))
   const [stranger] = fault.unknownNodes(parsed.data, topology)
   if (stranger !== undefined)
     throw new UsageError(`${where}.plan: ${describeUnknownTarget(stranger, topology)}`)
@@ -222,13 +232,20 @@ export const rewordIssue = (message: string): string =>
       found === 'undefined' ? ', found nothing' : `, found ${found}`,
     )
 
-/** Formats the first issue as "path: message". For a union, picks the branch that was probably meant. */
-export const formatFirstIssue = (error: z.ZodError, before: readonly string[] = []): string => {
-  const { path, message } = findBestIssue(error.issues)
-  const place = [...before, ...path].join('.')
-  const told = rewordIssue(message)
-  return place === '' ? told : `${place}: ${told}`
-}
+/** Further issues mostly repeat one mistake. */
+const MAX_ISSUES = 10
+
+/** Formats each issue as "path: message". For a union, picks the branch that was probably meant. */
+export const formatIssues = (error: z.ZodError, before: readonly string[] = []): string[] =>
+  error.issues.slice(0, MAX_ISSUES).map((issue) => {
+    const { path, message } = findBestIssue([issue])
+    const place = [...before, ...path].join('.')
+    const told = rewordIssue(message)
+    return place === '' ? told : `${place}: ${told}`
+  })
+
+export const formatFirstIssue = (error: z.ZodError, before: readonly string[] = []): string =>
+  formatIssues(error, before)[0]!
 
 export interface Issue {
   readonly path: readonly PropertyKey[]

@@ -248,9 +248,19 @@ describe('a schedule from a file', () => {
       /episodes\.0\.at: active from 5 to 10 s, which overlaps the quiet window from 8 to 10 s/,
     ],
     ['a malformed executed schedule', { executed: [3] }, /plan\.json: /],
-  ])('is rejected with a one-line error if it has %s', (_, content, message) => {
+  ])('is rejected with one line for each mistake if it has %s', (_, content, message) => {
     expect(() => read(content)).toThrow(message)
-    expect(() => read(content)).toThrow(/^[^\n]+$/)
+    expect(() => read(content)).toThrow(/^(\S*plan\.json: [^\n]+\n?)+$/)
+  })
+
+  test('has all its mistakes reported together', () => {
+    const episodes = [
+      { at: 1, for: 1, fault: 'crash', plan: {} },
+      { at: 1, for: 9999, fault: 'kill', plan: { targets: ['n9'] } },
+    ]
+    expect(() => read({ episodes })).toThrow(
+      /0\.fault: .*"kill".*\n.*1\.plan: .*"n9".*\n.*1: ends at/,
+    )
   })
 
   test('cannot use the leader as a target or trigger if the system does not report it', () => {
@@ -265,7 +275,7 @@ describe('a schedule from a file', () => {
 
   test('that does not exist is reported with its path', () => {
     expect(() => readSchedule('/nowhere/plan.json', 'etcd', context)).toThrow(
-      /\/nowhere\/plan\.json: cannot be read/,
+      /\/nowhere\/plan\.json: no such file/,
     )
   })
 })

@@ -11,8 +11,8 @@ import {
   schedule,
   toReplaySchedule,
 } from '../../../results/schedule.ts'
-import { messageOf, UsageError } from '../../base/errors.ts'
-import { checkSchedule, formatFirstIssue, type ScheduleContext } from './check.ts'
+import { describeUnreadable, messageOf, UsageError, UsageErrors } from '../../base/errors.ts'
+import { checkSchedule, formatFirstIssue, formatIssues, type ScheduleContext } from './check.ts'
 
 /** Reads a schedule for a system. @throws UsageError naming the file, the field, what was found and what was expected */
 export const readSchedule = (file: string, system: string, context: ScheduleContext): Schedule => {
@@ -32,7 +32,8 @@ const readContent = (file: string): Schedule => {
   }
   const isWithin = typeof found === 'object' && found !== null && 'schedule' in found
   const result = schedule.safeParse(isWithin ? found.schedule : found)
-  if (!result.success) throw new UsageError(`${file}: ${formatFirstIssue(result.error)}`)
+  if (!result.success)
+    throw new UsageErrors(formatIssues(result.error).map((line) => `${file}: ${line}`))
   const { system, title } = isWithin
     ? (found as Readonly<Record<string, unknown>>)
     : ({} as Readonly<Record<string, unknown>>)
@@ -49,7 +50,7 @@ export const readJson = (file: string, rules: FileRules = { followsLinks: true }
   try {
     text = readRegularFile(file, rules).toString()
   } catch (error) {
-    throw new UsageError(`${file}: cannot be read: ${messageOf(error)}`)
+    throw new UsageError(describeUnreadable(file, error))
   }
   try {
     return refuseDeepNesting(JSON.parse(text) as unknown)

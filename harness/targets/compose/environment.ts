@@ -6,7 +6,7 @@
 import { devNull } from 'node:os'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { readRegularFile } from '../../../results/regular-file.ts'
-import { messageOf, UsageError } from '../../base/errors.ts'
+import { describeUnreadable, messageOf, UsageError } from '../../base/errors.ts'
 import { addSecretVariables } from '../../base/secrets.ts'
 import { type EnvValues, readVariables } from './dotenv.ts'
 
@@ -80,6 +80,6 @@ export const readProjectFile = (path: string, need: Need): string | undefined =>
     return readRegularFile(path, { followsLinks: true, maxBytes: MAX_BYTES }).toString()
   } catch (error) {
     if (need === 'optional' && (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw new UsageError(`${path}: cannot be read: ${messageOf(error)}`)
+    throw new UsageError(describeUnreadable(path, error))
   }
 }

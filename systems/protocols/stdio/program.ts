@@ -24,6 +24,10 @@ const QUOTED_LENGTH = 200
 /** How much of standard error is kept, in characters. */
 const KEPT_ERRORS = 8192
 
+/** What interpreters print if they cannot even load a program. Waiting for the system cannot help then. */
+const CANNOT_LOAD =
+  /^(Syntax|Indentation|Import|ModuleNotFound)Error\b(?!.*JSON)|Cannot find (module|package)|can't open file|\(LoadError\)|ClassNotFoundException/m
+
 export type ProgramMessage = Readonly<Record<string, unknown>>
 
 /** Thrown when the program exits. While the system is starting, an exit may only mean that the program could not connect. */
@@ -138,7 +142,8 @@ export class ClientProgram {
 
   private ended(code: number | undefined, signal: string | undefined): void {
     if (this.closed && this.waiting === undefined) return
-    this.break(`ended with ${signal ?? `exit code ${code}`}`, ProgramExitedError)
+    const Kind = CANNOT_LOAD.test(this.errors) ? BrokenClient : ProgramExitedError
+    this.break(`ended with ${signal ?? `exit code ${code}`}`, Kind)
   }
 
   private lastErrors(): readonly string[] {

@@ -1,10 +1,13 @@
 /** Builds an image through the engine. If that fails, the error quotes what the builder printed about it. */
+
+import { printableLine } from '../../../../results/report/text.ts'
 import { EnvironmentError, messageOf } from '../../../base/errors.ts'
+import { cleanText } from '../../../base/foreign-text.ts'
 import { findImageId } from './base-image.ts'
 import { findBuildError } from './build-log.ts'
 import type { Engine } from './engine.ts'
 import { labelKeys } from './labels.ts'
-import { parseBuildKitOutput } from './protobuf.ts'
+import { listRunningSteps, parseBuildKitOutput } from './protobuf.ts'
 import { awaitProgressStream, type ProgressEvent } from './pull.ts'
 
 export interface PreparedImage {
@@ -24,8 +27,12 @@ export interface BuildOptions {
   readonly buildKit?: true
   /** The session through which BuildKit requests secrets. */
   readonly session?: string | undefined
+  readonly progress?: ((line: string) => void) | undefined
   readonly signal: AbortSignal
 }
+
+/** How often a build says what it does. One that the engine has cached says nothing. */
+const PROGRESS_MS = 5000
 
 /**
  * Builds an image with the engine.
@@ -39,8 +46,25 @@ export const buildImage = async (
 ): Promise<PreparedImage> => {
   const { name, args, labels, dockerfile, target, hosts, buildKit, session, signal } = options
   const output: string[] = []
-  const keep = ({ stream, error, aux }: ProgressEvent) =>
-    output.push(stream ?? '', typeof aux === 'string' ? parseBuildKitOutput(aux) : '', error ?? '')
+  let step = ''
+  const keep = ({ stream = '', error = '', aux }: ProgressEvent): void => {
+    const status = typeof aux === 'string' ? aux : ''
+    output.push(stream, parseBuildKitOutput(status), error)
+    step = listRunningSteps(status).at(-1) ?? /^Step \d+\/\d+ : .*/.exec(stream)?.[0] ?? step
+  }
+  const printStep = (): void => {
+    const printed = output
+      .slice(-20)
+      .join('')
+      .trim()
+      .split(/[\r\n]/)
+      .at(-1)
+    const parts = [step || 'sending its files', printed].filter(Boolean)
+    options.progress?.(
+      `image ${name}: ${parts.map((part) => printableLine(cleanText(part!), 70)).join(': ')}`,
+    )
+  }
+  const timer = setInterval(printStep, PROGRESS_MS)
   try {
     const stream = await engine.buildImage(context, {
       t: name,
@@ -62,6 +86,8 @@ export const buildImage = async (
     signal.throwIfAborted()
     const why = findBuildError(output.join('')) ?? messageOf(error)
     throw new EnvironmentError(`image ${name} does not build: ${why}`, 'build-failed')
+  } finally {
+    clearInterval(timer)
   }
   const id = await findImageId(engine, name)
   if (id === undefined) throw new EnvironmentError(`image ${name} was built but is not there`)

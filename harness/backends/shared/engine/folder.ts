@@ -21,7 +21,7 @@ const OWN_DOCKERFILE = '.schism.dockerfile'
 export const buildFolder = async (
   engine: Engine,
   build: ImageBuild,
-  naming: { readonly name: string; readonly signal: AbortSignal },
+  naming: Pick<BuildOptions, 'name' | 'progress' | 'signal'>,
 ): Promise<PreparedImage> => {
   // Loaded on demand: gRPC is slow to start.
   const { openSession } = await import('./session.ts')
@@ -36,7 +36,7 @@ export const buildFolder = async (
 const buildIn = async (
   engine: Engine,
   { folder, dockerfile, text, args, target, hosts }: ImageBuild,
-  naming: Pick<BuildOptions, 'name' | 'signal' | 'session'>,
+  naming: Pick<BuildOptions, 'name' | 'progress' | 'signal' | 'session'>,
 ): Promise<PreparedImage> => {
   const path = relative(folder, resolve(folder, dockerfile))
   const isInside = text === undefined && !path.startsWith('..') && !isAbsolute(path)

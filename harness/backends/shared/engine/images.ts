@@ -130,7 +130,7 @@ const installPackages = (
 ): Promise<PreparedImage> => {
   progress(`image ${options.name}: building with ${image.packages.join(', ')}`)
   const context = packEntries([{ header: { name: 'Dockerfile' }, text: renderDockerfile(image) }])
-  return buildImage(engine, context, { ...options, args: {}, signal })
+  return buildImage(engine, context, { ...options, args: {}, progress, signal })
 }
 
 /**
@@ -186,7 +186,7 @@ const ensureDownloaded = async (
   progress(
     `image ${name}: building with ${download.source}${download.isPinned ? '' : ` ${NOT_PINNED}`}`,
   )
-  return download.build(engine, { name, labels: { [labelKeys.base]: baseId }, signal })
+  return download.build(engine, { name, labels: { [labelKeys.base]: baseId }, progress, signal })
 }
 
 /** Adds npm packages to an image from conda-forge. All systems share that image, because it is the larger part. */
@@ -205,7 +205,7 @@ const ensureWithModules = async (
   const folder = await installNpmPackages(modules, request)
   progress(`image ${name}: building with ${listPinnedPackages(modules).join(', ')}`)
   const context = packContext(folder, { dockerfile: 'Dockerfile', files: { Dockerfile } })
-  return buildImage(engine, context, { name, labels: {}, args: {}, signal })
+  return buildImage(engine, context, { name, labels: {}, args: {}, progress, signal })
 }
 
 interface Download {
@@ -251,5 +251,5 @@ const buildFromFolder = (
     folder,
   )
   progress(`image ${name}: building from ${folder}`)
-  return buildFolder(engine, build, { name, signal })
+  return buildFolder(engine, build, { name, progress, signal })
 }

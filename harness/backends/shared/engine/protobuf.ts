@@ -15,7 +15,16 @@ export const parseBuildKitOutput = (base64: string): string =>
     .map(({ number, bytes }) => `${bytes.toString('utf8')}${number === ERROR ? '\n' : ''}`)
     .join('')
 
-const [VERTEXES, LOGS, MESSAGE, ERROR] = [1, 3, 4, 7]
+/** Lists the names of the steps in a `StatusResponse` that have started and not ended, such as `[2/4] RUN npm ci`. */
+export const listRunningSteps = (base64: string): readonly string[] =>
+  readFields(Buffer.from(base64, 'base64')).flatMap(({ number, bytes }) => {
+    const fields = number === VERTEXES ? readFields(bytes) : []
+    const find = (wanted: number) => fields.find((field) => field.number === wanted)?.bytes
+    return find(STARTED) && !find(COMPLETED) ? [String(find(NAME))] : []
+  })
+
+const [VERTEXES, LOGS] = [1, 3]
+const [NAME, MESSAGE, STARTED, COMPLETED, ERROR] = [3, 4, 5, 6, 7]
 
 /** Returns the length-delimited fields of a message (strings, bytes and nested messages), and skips all others. */
 export const readFields = (message: Buffer): readonly Field[] => {
