@@ -62,3 +62,12 @@ export const upgradeStoredRun = (value: unknown): unknown => {
   const backend = rest.backend ?? (machine === undefined ? cluster : 'vm')
   return backend === undefined ? rest : { ...rest, backend: backend === 'vm' ? 'docker' : backend }
 }
+
+/** Whether a run tests a Maelstrom program, on whichever backend. */
+export const testsProgram = (run: {
+  readonly backend?: BackendName | undefined
+  readonly userSystem?: string | object | undefined
+}): boolean =>
+  // A run.json that was written by hand may name only the backend.
+  (run.backend && backendTraits[run.backend].runsOnlyPrograms) ||
+  (typeof run.userSystem === 'object' && 'program' in run.userSystem)

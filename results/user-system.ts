@@ -1,7 +1,6 @@
 /** A user's own system, as the command line, `schism.config.ts`, `run.json` and findings all describe it. */
 
 import { z } from 'zod'
-import { type BackendName, backendTraits } from './backends.ts'
 
 const texts = z.array(z.string()).readonly()
 const name = z.string().exactOptional().describe('name in results')
@@ -49,15 +48,6 @@ export type HostsSystem = z.infer<typeof hostsSystem>
 /** The schema of a user's system. A plain string is the path of a file that exports a system. */
 export const userSystem = z.union([z.string(), composeSystem, programSystem, hostsSystem])
 export type UserSystem = z.infer<typeof userSystem>
-
-/** Whether a run tests a Maelstrom program, on whichever backend. */
-export const testsProgram = (run: {
-  readonly backend?: BackendName | undefined
-  readonly userSystem?: UserSystem | undefined
-}): boolean =>
-  // A run.json that was written by hand may name only the backend.
-  (run.backend && backendTraits[run.backend].runsOnlyPrograms) ||
-  (typeof run.userSystem === 'object' && 'program' in run.userSystem)
 
 /** Maps each field to its command-line option, in command order. The workload is missing because it is a run parameter. */
 export const systemOptionNames = {

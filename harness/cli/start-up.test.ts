@@ -50,6 +50,7 @@ test('--help loads no command', () => {
 test('check loads no schemas, no yargs and few files, and runs the checkers on a worker thread', () => {
   const { threads, packages, own } = listLoaded('check', writeHistory('a.jsonl'))
   expect(withoutOptional(packages)).toEqual(['chalk', 'fastest-levenshtein', 'piscina', 'shlex'])
+  expect(own.filter((url) => url.endsWith('/zod.js'))).toEqual([])
   expect(own.length).toBeLessThan(90)
   expect(threads).toBe(2)
 })

@@ -1,8 +1,8 @@
 /** Plans the runs of a test. */
 
 import type { BackendName } from '../../results/backends.ts'
+import { testsProgram } from '../../results/backends.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
-import { testsProgram } from '../../results/user-system.ts'
 import { planOnBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'

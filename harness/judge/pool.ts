@@ -16,6 +16,9 @@ const GRACE = 1.1
 /** The time limit for the steps before and after the checkers (reading the history, reporting), ms. */
 const LOAD_AND_REPORT_MS = 60_000
 
+/** How often a worker's steps are read. Most checks end sooner, and so their steps never wake this thread. */
+const POLL_MS = 20
+
 export class JudgePool {
   private readonly pool: WorkerPool<JudgeTask, JudgeAnswer>
 
@@ -47,7 +50,11 @@ export class JudgePool {
       const ms = step.kind === 'loaded' ? limits.timeoutMs * GRACE : LOAD_AND_REPORT_MS
       timer = setTimeout(() => expired.abort(), ms)
     }
-    steps.on('message', hear)
+    const hearAll = (): void => {
+      for (let last = receiveMessageOnPort(steps); last; last = receiveMessageOnPort(steps))
+        hear(last.message)
+    }
+    const polling = setInterval(hearAll, POLL_MS)
     try {
       const task = { input, limits, reportMode, steps: port }
       const answer = await this.pool.run(task, { transferList: [port], signal: expired.signal })
@@ -57,8 +64,7 @@ export class JudgePool {
       const isOutOfMemory = (error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY'
       if (!isOutOfMemory && !expired.signal.aborted) throw error
       // Read the worker's remaining messages: it may have sent the verdict before it hit a limit while writing the report.
-      for (let last = receiveMessageOnPort(steps); last; last = receiveMessageOnPort(steps))
-        hear(last.message)
+      hearAll()
       const reason = isOutOfMemory ? outOfMemory(limits) : outOfTime(limits)
       verdict ??= input.verdict
       return {
@@ -66,6 +72,7 @@ export class JudgePool {
           verdict ?? withReasons(makeUnjudgedVerdict(input.path, reason), input.reasons ?? []),
       }
     } finally {
+      clearInterval(polling)
       clearTimeout(timer)
       steps.close()
     }

@@ -8,7 +8,7 @@ import type { History } from '../../checkers/core/history/history.ts'
 import type { Model } from '../../checkers/core/model.ts'
 import { availabilityChecker } from '../../checkers/run/availability.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
-import { testsProgram } from '../../results/user-system.ts'
+import { testsProgram } from '../../results/backends.ts'
 import { loadPlugIn } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import {

@@ -5,13 +5,12 @@
 
 import { randomBytes } from 'node:crypto'
 import { cpus, release } from 'node:os'
-import { backendTraits } from '../../results/backends.ts'
+import { backendTraits, testsProgram } from '../../results/backends.ts'
 import { defined } from '../../results/defined.ts'
 import { parameterValues } from '../../results/parameter-values.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import type { Schedule } from '../../results/schedule.ts'
-import { testsProgram } from '../../results/user-system.ts'
 import { listRequiredAbilities } from '../backends/needs.ts'
 import {
   formatVersions,

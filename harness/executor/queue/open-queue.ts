@@ -1,8 +1,8 @@
 /** Opens the queue of `--queue` for one command. Without an address, it also starts a Redis and a worker on this machine. */
 import { randomBytes } from 'node:crypto'
 import type { BackendName } from '../../../results/backends.ts'
+import { testsProgram } from '../../../results/backends.ts'
 import type { SystemSpec } from '../../../results/run.ts'
-import { testsProgram } from '../../../results/user-system.ts'
 import { backends, defaultConcurrency, findObstacle } from '../../backends/index.ts'
 import { EnvironmentError, UsageError } from '../../base/errors.ts'
 import { abilities } from '../../plugin/capabilities/abilities.ts'

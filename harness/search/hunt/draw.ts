@@ -5,10 +5,10 @@
 
 import fc from 'fast-check'
 import { formatOption, type OptionValue } from '../../../checkers/core/options.ts'
+import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord, RunSpec, SystemSpec } from '../../../results/run.ts'
 import { MAX_SEED, type RunParameters } from '../../../results/run-parameters.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
-import { testsProgram } from '../../../results/user-system.ts'
 import { backends } from '../../backends/index.ts'
 import { listRequiredAbilities } from '../../backends/needs.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'

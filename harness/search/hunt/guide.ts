@@ -11,10 +11,11 @@
  * - Many runs of a replicated system consist of rounds, each with a failover and a fault that exploits it (`rounds.ts`).
  * - The faults follow what the hunt learns: the leader, the time of a failover, and whether nodes keep files (`knowledge.ts`).
  */
+
+import { testsProgram } from '../../../results/backends.ts'
 import { GUIDE_MEMORY_LENGTH, type GuideMemory } from '../../../results/campaign.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedEpisode, Schedule } from '../../../results/schedule.ts'
-import { testsProgram } from '../../../results/user-system.ts'
 import { backends } from '../../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'

@@ -1,6 +1,7 @@
 /** What a hunt has learned about a real system or a program by watching its runs. */
+
+import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import { testsProgram } from '../../../results/user-system.ts'
 import { backends } from '../../backends/index.ts'
 import type { Activity } from '../../judge/activity.ts'
 import type { Recording } from '../../plugin/recording.ts'

@@ -3,9 +3,9 @@
  * far less for each place than small runs do. So they find many bugs long before a small run would get there.
  */
 
+import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
-import { testsProgram } from '../../../results/user-system.ts'
 import type { FaultPoint, Recording } from '../../plugin/recording.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import type { Goal } from './agenda.ts'

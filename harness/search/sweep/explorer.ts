@@ -13,9 +13,9 @@
  * Testing", 2021). Unlike Filibuster, this needs no instrumented client library.
  */
 
+import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedCall, PlannedEpisode } from '../../../results/schedule.ts'
-import { testsProgram } from '../../../results/user-system.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Fault } from '../../plugin/fault.ts'
