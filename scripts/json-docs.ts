@@ -160,6 +160,31 @@ const describeType = (schema: Schema): string => {
   return [type ?? 'any JSON'].flat().join(' or ')
 }
 
+/** An option in the text of `--help`, with the lines that continue its description. */
+const OPTION = /^ {2}(?:-\w, | {4})?(--[\w-]+).*\n(?: {10,}.*\n)*/gm
+
+/**
+ * Formats a command's help without the options that an earlier command has explained in the same words.
+ * @param seen maps the text of each such option to that command
+ */
+const formatCommand = (name: string, help: string, seen: Map<string, string>): string => {
+  const shared = new Map<string, string[]>()
+  const own = `${help}\n`
+    .replace(OPTION, (text, option: string) => {
+      // The help breaks lines within words.
+      const words = text.replaceAll(/\s/g, '')
+      const other = seen.get(words)
+      if (other === undefined) seen.set(words, name)
+      else shared.set(other, [...(shared.get(other) ?? []), `\`${option}\``])
+      return other === undefined ? text : ''
+    })
+    .replaceAll(/^[A-Z].*:\n(\n|$(?!\n|.))/gm, '')
+  const others = [...shared].map(
+    ([other, options]) => `As for [${other}](#schism-${other}): ${options.join(', ')}.`,
+  )
+  return [`## schism ${name}`, `\`\`\`\n${own.trimEnd()}\n\`\`\``, ...others].join('\n\n')
+}
+
 /** The content of docs/reference/commands.md. */
 export const generateCommandsPage = async (): Promise<string> => {
   const helps = Object.entries(commands).map(async ([name, load]) => {
@@ -169,13 +194,17 @@ export const generateCommandsPage = async (): Promise<string> => {
     const help = await new Promise<string>((done) => {
       void cli.parse([name, '--help'], {}, (_error, _args, output) => done(output))
     })
-    return `## schism ${name}\n\n\`\`\`\n${help.trimEnd()}\n\`\`\``
+    return { name, help: help.trimEnd() }
   })
-  return `${['# Commands', COMMANDS_INTRO, `\`\`\`\n${await formatOverview()}\n\`\`\``, ...(await Promise.all(helps))].join('\n\n')}\n`
+  const seen = new Map<string, string>()
+  const sections = (await Promise.all(helps)).map(({ name, help }) =>
+    formatCommand(name, help, seen),
+  )
+  return `${['# Commands', COMMANDS_INTRO, `\`\`\`\n${await formatOverview()}\n\`\`\``, ...sections].join('\n\n')}\n`
 }
 
 const COMMANDS_INTRO = [
-  'This page contains the output of `schism --help` and of `schism COMMAND --help`.',
+  'This page contains the output of `schism --help` and of `schism COMMAND --help`. It explains an option only for the first command that has it.',
   '',
   '- Where a command expects a run, give its ID, the beginning or end of the ID, `latest`, the folder of a run or a finding,',
   '  a finding of a campaign (`F1`), or the name of a [known bug](known-bugs.md).',

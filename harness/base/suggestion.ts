@@ -1,15 +1,68 @@
 /** Suggests a correction for a misspelled name. */
 import { distance } from 'fastest-levenshtein'
 
+/** For each of schism's names, what other tools call the same thing. A word counts only where that name is among the known ones. */
+const SYNONYMS: Readonly<Record<string, string>> = {
+  // Commands
+  test: 'run start exec up',
+  hunt: 'fuzz search explore find',
+  check: 'analyze analyse verify validate',
+  replay: 'rerun repro reproduce repeat retry',
+  shrink: 'minimize minimise reduce',
+  show: 'report view open inspect log logs',
+  runs: 'history results',
+  list: 'ls',
+  init: 'new create setup install',
+  clean: 'down prune rm cleanup',
+  serve: 'ui web dashboard',
+  // Options
+  'time-limit': 'duration time timeout seconds length',
+  budget: 'duration time timeout time-limit',
+  concurrency: 'clients threads users vus workers',
+  rate: 'rps qps throughput',
+  nodes: 'replicas node-count size n',
+  faults: 'fault nemesis chaos inject failures',
+  jobs: 'parallel parallelism j',
+  store: 'out output dir out-dir output-dir',
+  compose: 'file compose-file docker-compose',
+  verbose: 'debug trace v',
+  promise: 'consistency model isolation guarantee',
+  consistency: 'promise isolation level',
+  // Faults
+  kill: 'crash restart reboot sigkill die',
+  slow: 'latency delay lag jitter slow-network',
+  partition: 'network split netsplit split-brain isolate disconnect',
+  pause: 'freeze hang suspend sigstop',
+  loss: 'drop packet-loss flaky',
+  'clock-jump': 'clock skew clock-skew time',
+  'lose-unsynced': 'power power-failure power-loss',
+  // Promises and backends
+  linearizable: 'strong atomic linear strict',
+  sim: 'simulation simulator simulated',
+  lockstep: 'virtual virtual-time deterministic',
+  docker: 'container containers podman compose',
+}
+
+/** Returns the known name that the user has probably meant, if any. */
+export const findMeantName = (given: string, known: readonly string[]): string | undefined => {
+  const word = given.toLowerCase()
+  const [synonym] =
+    Object.entries(SYNONYMS).find(
+      ([name, others]) => known.includes(name) && others.split(' ').includes(word),
+    ) ?? []
+  const near = known
+    .map((name) => ({ name, off: name.startsWith(given) ? 1 : distance(word, name.toLowerCase()) }))
+    .toSorted((a, b) => a.off - b.off || a.name.length - b.name.length)[0]
+  const isNear = near !== undefined && near.off <= Math.max(2, Math.ceil(near.name.length / 3))
+  return synonym ?? (isNear ? near.name : undefined)
+}
+
 /**
  * Returns the end of an error message about an unknown name: "; did you mean …?" if a known name is similar, otherwise ";
  * known: …".
  */
 export const suggestion = (given: string, known: readonly string[]): string => {
-  const near = known
-    .map((name) => ({ name, off: name.startsWith(given) ? 1 : distance(given, name) }))
-    .toSorted((a, b) => a.off - b.off || a.name.length - b.name.length)[0]
-  if (near !== undefined && near.off <= Math.max(2, Math.ceil(near.name.length / 3)))
-    return `; did you mean ${JSON.stringify(near.name)}?`
+  const meant = findMeantName(given, known)
+  if (meant !== undefined) return `; did you mean ${JSON.stringify(meant)}?`
   return known.length === 0 ? '; there are none' : `; known: ${known.join(', ')}`
 }

@@ -1,10 +1,10 @@
 /** `schism bisect`: finds the first release, image or commit of the tested system that shows a finding. */
 
 import { join } from 'node:path'
+import { testsProgram } from '../../results/backends.ts'
 import { conclude, INTERRUPTION } from '../../results/outcome.ts'
 import { ERROR_RATE } from '../../results/sequential-test.ts'
 import { storeFolders } from '../../results/store.ts'
-import { testsProgram } from '../../results/user-system.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import { withExecutors } from '../commands/execution.ts'
@@ -48,6 +48,7 @@ export const bisectCommand = defineCommand({
   positional: recordedRunArgument,
   parameters: { image: 'as recorded' },
   options,
+  common: ['versions', 'images', 'commits', 'build', 'runs', 'jobs'],
   examples: [
     ['bisect latest', 'the first release of the system that shows the last violation'],
     ['bisect latest --images my-db:1.0,my-db:1.1,my-db:1.2', 'the first of these images'],

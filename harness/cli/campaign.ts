@@ -36,6 +36,18 @@ export const campaignCommand = defineCommand({
       group: 'search',
     },
   },
+  common: [
+    'budget',
+    'campaign',
+    'faults',
+    'workload',
+    'backend',
+    'jobs',
+    'queue',
+    'keep',
+    'compose',
+    'program',
+  ],
   examples: [
     ['campaign raft --bug RA3', 'a minute in the simulation; "schism serve" shows it live'],
     ['campaign raft', 'the same campaign without the bug: it closes its findings'],

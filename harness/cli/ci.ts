@@ -47,6 +47,7 @@ export const ciCommand = defineCommand({
       group: 'output',
     },
   },
+  common: ['budget', 'shard', 'jobs', 'seed', 'backend', 'output', 'retries'],
   examples: [
     ['ci', 'all tests of ./schism.config.ts'],
     ['ci gate.config.json --budget 10m', 'a gate for pull requests'],

@@ -62,7 +62,7 @@ describe('schism exits with 254 and a one-line error when given', () => {
     [
       'an unknown option',
       ['test', 'etcd', '--worklaod', 'set'],
-      /unknown option --worklaod; did you mean "workload"\?/,
+      /unknown option --worklaod; did you mean "--workload"\?/,
     ],
     ['an unknown system', ['test', 'etdc'], /unknown system "etdc"; did you mean "etcd"\?/],
     [

@@ -36,6 +36,7 @@ export const clusterCommand = defineCommand({
     faults: 'faults to prepare for; only disk faults, grow, upgrade and downgrade need that',
   },
   options,
+  common: ['compose', 'service', 'faults', 'nodes', 'seed'],
   examples: [
     ['cluster --compose compose.yaml', 'prints {"url", "token"} when the services are ready'],
     ['cluster etcd --nodes 3', 'a built-in system'],

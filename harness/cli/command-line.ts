@@ -12,7 +12,7 @@ import {
   VALID,
 } from '../../results/outcome.ts'
 import { classifyError } from '../base/classify-error.ts'
-import { Interrupted } from '../base/errors.ts'
+import { Interrupted, UsageErrors } from '../base/errors.ts'
 import { addPasswordsIn, addSecretVariables } from '../base/secrets.ts'
 import { chooseForceColor } from './colours.ts'
 import { COMPLETION_FLAG } from './command.ts'
@@ -29,7 +29,7 @@ export const runCommandLine = async (
 ): Promise<ExitCode> => {
   const interrupts = new Interrupts(giveUp)
   try {
-    return exitCodeOf(await carryOut(argv.map(renameOption), interrupts))
+    return exitCodeOf(await carryOut(toStandardWords(argv), interrupts))
   } catch (error) {
     return exitCodeOf([reportError(error, argv.includes('--verbose'))])
   } finally {
@@ -37,8 +37,13 @@ export const runCommandLine = async (
   }
 }
 
-/** `--cluster` is the former name of `--backend`. */
-const renameOption = (word: string): string => word.replace(/^--cluster(?==|$)/, '--backend')
+/** Replaces other spellings: `help test`, `version`, `-v`, and `--cluster`, which is the former name of `--backend`. */
+const toStandardWords = ([first, ...rest]: readonly string[]): readonly string[] => {
+  if (first === undefined) return []
+  if (first === 'help' && rest[0]?.startsWith('-') === false) return [rest[0], '--help']
+  if (rest.length === 0 && ['version', '-v', '-V'].includes(first)) return ['--version']
+  return [first, ...rest].map((word) => word.replace(/^--cluster(?==|$)/, '--backend'))
+}
 
 const carryOut = async (
   argv: readonly string[],
@@ -46,6 +51,7 @@ const carryOut = async (
 ): Promise<readonly Conclusion[]> => {
   const force = chooseForceColor(argv, process.env)
   if (force !== undefined) process.env.FORCE_COLOR = force
+  if (process.stdout.isTTY) process.env.COLUMNS = String(process.stdout.columns)
   addSecretVariables(process.env)
   for (const word of argv) addPasswordsIn(word)
   // This import comes after the colour settings, because chalk reads FORCE_COLOR once, when it is loaded.
@@ -57,7 +63,8 @@ const carryOut = async (
     return [VALID]
   }
   const name = argv.find((word) => !word.startsWith('-'))
-  if (argv.length === 0 || name === 'help' || (name === undefined && argv.includes('--help'))) {
+  const asksForHelp = argv.includes('--help') || argv.includes('-h')
+  if (argv.length === 0 || name === 'help' || (name === undefined && asksForHelp)) {
     const text = (await import('./overview.ts')).formatOverview()
     if (argv.length > 0) console.log(text)
     else console.error(text)
@@ -65,6 +72,10 @@ const carryOut = async (
   }
   const known = argv[0] === '--version' ? [] : await loadCommands(name)
   const [command] = known.length === 1 ? known : []
+  if (command && argv.includes('-h')) {
+    console.log((await import('./short-help.ts')).formatShortHelp(command))
+    return [VALID]
+  }
   // `check` has no Maelstrom options, and its start-up time matters most, so it skips this import.
   const words =
     name === 'check' ? argv : (await import('./maelstrom-options.ts')).replaceMaelstromOptions(argv)
@@ -131,7 +142,12 @@ class Interrupts {
 const reportError = (error: unknown, isVerbose: boolean): Conclusion => {
   const reason = classifyError(error)
   const what = reason.code === 'bug' ? 'internal error (a bug in schism): ' : ''
-  if (reason.code !== 'interrupted') console.error(`schism: ${what}${reason.message}`)
+  const lines =
+    error instanceof UsageErrors
+      ? error.lines.map((line) => classifyError(line).message)
+      : [reason.message]
+  if (reason.code !== 'interrupted')
+    for (const line of lines) console.error(`schism: ${what}${line}`)
   if (isVerbose && error instanceof Error) console.error(error)
   return conclude([reason])
 }

@@ -20,6 +20,7 @@ import { cleanText } from '../base/foreign-text.ts'
 
 /** The headings under which `--help` lists options, in their order. */
 export const optionGroups = {
+  common: 'Common options:',
   system: 'Your own system:',
   run: 'Workload and backend:',
   faults: 'Faults:',
@@ -87,6 +88,8 @@ export interface CommandDefinition<
   readonly options?: O
   /** The run parameters that the command accepts. A string replaces the default that `--help` shows for the parameter. */
   readonly parameters?: { readonly [Name in ParameterName]?: string | undefined }
+  /** At most ten options, which the help lists first. A command with few options needs none. */
+  readonly common?: readonly string[]
   readonly examples: readonly (readonly [command: string, what: string])[]
   /** The message to print at the first Ctrl-C. Commands that inject no faults set it to replace the usual message. */
   readonly interrupted?: string
@@ -134,13 +137,17 @@ export const listOptions = (command: CommandDefinition): CommandOptions => {
   return { ...Object.fromEntries(parameters), ...command.options, ...commonOptions }
 }
 
+/** The default is part of the description, because hiding the types in yargs' help also hides the defaults. */
+export const describeOption = (option: CommandOption): string => {
+  const usually = option.type === 'flag' ? undefined : describeDefault(option)
+  return usually === undefined ? option.summary : `${option.summary} [default: ${usually}]`
+}
+
 const toYargsOption = (option: CommandOption): Options => {
   const { type, summary, alias, repeats, isRequired, mayBeBare } = option
   if (type === 'flag') return { describe: summary, type: 'boolean', ...defined({ alias }) }
-  // Append the default to the description, because hiding the types in yargs' help also hides the defaults.
-  const usually = describeDefault(option)
   return {
-    describe: usually === undefined ? summary : `${summary} [default: ${usually}]`,
+    describe: describeOption(option),
     type: 'string',
     requiresArg: !mayBeBare,
     ...defined({ alias, demandOption: isRequired }),
@@ -164,8 +171,14 @@ export const toYargsModule = (
     }
     const options = Object.entries(listOptions(command))
     for (const [name, option] of options) yargs.option(name, toYargsOption(option))
+    const { common = [] } = command
     for (const [group, heading] of Object.entries(optionGroups)) {
-      const names = options.flatMap(([name, one]) => ((one.group ?? 'own') === group ? [name] : []))
+      const names =
+        group === 'common'
+          ? [...common]
+          : options.flatMap(([name, one]) =>
+              (one.group ?? 'own') === group && !common.includes(name) ? [name] : [],
+            )
       yargs.group(group === 'output' ? [...names, 'help'] : names, heading)
     }
     // Print the examples in the epilogue. yargs would wrap long example commands, and then they could not be copied.

@@ -281,13 +281,23 @@ describe('the CLI', () => {
     [['runs', '--outcome', 'vald'], /--outcome vald: unknown; did you mean "valid"\?/],
     [['runs', '--since', 'soon'], /--since soon: expected a duration such as 2h/],
     [['show', '2027', '--store', store], /no run "2027"; "schism runs" lists them/],
-    [['diff', 'latest'], /^too few arguments: expected schism diff <run> <other>$/],
+    [
+      ['diff', 'latest'],
+      /^too few arguments: expected schism diff <run> <other>, as in "schism diff /,
+    ],
     [['serve', '--port', '99999'], /--port 99999: expected an integer from 0 to 65535/],
-    [['completion', 'tcsh'], /Invalid values.*"tcsh"/],
+    [['completion', 'tcsh'], /^completion tcsh: unknown; /],
     [['convert', 'history.edn', '--to', 'jsonl', '--json'], /--json: needs --output/],
     [['shwo', 'latest'], /unknown command "shwo"; did you mean "show"\?/],
-    [['runs', '--lmit', '5'], /unknown option --lmit; did you mean "limit"\?/],
-    [['runs', '--colr', 'red'], /unknown option --colr; did you mean "color"\?/],
+    [['runs', '--lmit', '5'], /unknown option --lmit; did you mean "--limit"\?/],
+    [['runs', '--colr', 'red'], /unknown option --colr; did you mean "--color"\?/],
+    [['run', 'raft'], /^unknown command "run"; did you mean "test"\?$/],
+    [['test', '--duration', '5'], /^unknown option --duration; did you mean "--time-limit"\?$/],
+    [['test', '-seed', '5'], /^unknown option -seed; did you mean "--seed"\?$/],
+    [['test', '--zzz'], /^unknown option --zzz; "schism test --help" lists the options$/],
+    [['test', 'raft', '-f', 'kill', 'pause'], /separate the values by commas: -f kill,pause$/],
+    [['test', '--backend', 'simulation'], /^--backend simulation: unknown; did you mean "sim"\?$/],
+    [['test', 'compose.yaml'], /^compose.yaml: expected a test file that names this file/],
   ])('%j is rejected with a one-line error', async (args, says) => {
     const known = await loadCommands(args[0])
     const cli = createParser(args, { known, signal: new AbortController().signal, done: () => {} })

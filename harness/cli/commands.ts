@@ -12,7 +12,8 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
   'Test a system': {
     test: {
       command: 'test [system]',
-      describe: 'run clients against a replicated system, inject faults, and check the history',
+      describe:
+        'run clients against an application or a system, inject faults, and check the history',
       load: async () => (await import('./test.ts')).testCommand,
     },
     hunt: {
@@ -89,7 +90,7 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
       load: async () => (await import('./init.ts')).initCommand,
     },
     list: {
-      command: 'list',
+      command: 'list [kind]',
       describe: 'list systems, workloads, faults, templates, checkers and models',
       load: async () => (await import('./list.ts')).listCommand,
     },

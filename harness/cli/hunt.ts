@@ -32,6 +32,18 @@ export const huntCommand = defineCommand({
   positional: systemArgument,
   parameters: huntParameters,
   options,
+  common: [
+    'budget',
+    'faults',
+    'workload',
+    'backend',
+    'seed',
+    'jobs',
+    'all',
+    'keep',
+    'compose',
+    'program',
+  ],
   examples: [
     ['hunt raft --bug RA3 --budget 60s', 'a stale read, minimized to a few operations and faults'],
     ['hunt raft --seeds 1..1000', 'a thousand runs of the correct build'],

@@ -20,8 +20,20 @@ import type { System } from '../plugin/system.ts'
 import { listWorkloadsWithClient } from '../run/choose-workload.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
 
+const positional = {
+  kind: {
+    type: 'choice',
+    choices: ['systems', 'workloads', 'clients', 'faults', 'templates', 'checkers', 'models'],
+    summary: 'list only these',
+  },
+} as const
+
 export const listCommand = defineCommand({
-  examples: [['list --json', 'for programs']],
+  positional,
+  examples: [
+    ['list faults', 'only the faults'],
+    ['list --json', 'for programs'],
+  ],
   run: list,
 })
 
@@ -38,11 +50,14 @@ interface Entry {
   readonly parameters?: OptionDeclarations
 }
 
-async function list(args: Arguments): Promise<readonly Conclusion[]> {
+async function list(args: Arguments<typeof positional>): Promise<readonly Conclusion[]> {
   const catalog = await loadCatalog()
   const reason = await findObstacle(backends.docker, { hasServers: true })
   const processor = reason === undefined ? await findArchitecture(openEngine()) : undefined
-  const contents = describeCatalog(catalog, reason, processor)
+  const all = Object.entries(describeCatalog(catalog, reason, processor))
+  const contents = Object.fromEntries(
+    all.filter(([kind]) => kind.toLowerCase().endsWith(args.kind ?? '')),
+  )
   if (args.json) printJson(contents)
   else for (const [kind, entries] of Object.entries(contents)) print(kind, entries)
   return [VALID]

@@ -1,8 +1,9 @@
 /** The command-line parser, with one-line errors for unknown input. */
 import yargs, { type Argv } from 'yargs'
 import type { Conclusion } from '../../results/outcome.ts'
+import { findOutputWidth } from '../../results/report/terminal.ts'
 import { UsageError } from '../base/errors.ts'
-import { suggestion } from '../base/suggestion.ts'
+import { findMeantName, suggestion } from '../base/suggestion.ts'
 import { version } from '../base/version.ts'
 import {
   type Command,
@@ -34,7 +35,7 @@ export const createParser = (
     .demandCommand(1, 'expected a command')
     .strict()
     .parserConfiguration({ 'parse-numbers': false, 'parse-positional-numbers': false })
-    .wrap(100)
+    .wrap(findOutputWidth())
     .exitProcess(false)
     .fail((message: string | null, error) => {
       // `message` is null if the command threw the error, and not the parser.
@@ -51,12 +52,6 @@ export const createParser = (
   return cli
 }
 
-/** Maps an option to the one that the user probably meant: runs take `--promise`, and `schism check` takes `--consistency`. */
-const RELATED_OPTIONS = new Map([
-  ['promise', 'consistency'],
-  ['consistency', 'promise'],
-])
-
 /** Improves yargs' message with a suggestion. yargs would treat the word after an unknown option as its value. */
 const explainParseError = (
   message: string,
@@ -69,27 +64,42 @@ const explainParseError = (
     return `unknown command ${JSON.stringify(word)}${suggestion(word, Object.keys(commands))}`
   const options = Object.entries<CommandOption>(command ? listOptions(command) : commonOptions)
   const names = ['help', ...options.flatMap(([name, { alias = [] }]) => [name, alias].flat())]
-  const stranger = argv.flatMap(optionNames).find((name) => !names.includes(name))
+  const stranger = argv.map((one) => one.split('=')[0]!).find((one) => isUnknownOption(one, names))
   if (argv.some((word) => word.startsWith('--program'))) names.push(...maelstromOptions)
   if (stranger !== undefined) {
-    const meant = RELATED_OPTIONS.get(stranger)
-    const hint = meant && names.includes(meant) ? `; did you mean "${meant}"?` : undefined
-    return `unknown option --${stranger}${hint ?? suggestion(stranger, names)}`
+    const meant = findMeantName(
+      stranger.replace(/^-+/, ''),
+      names.filter(({ length }) => length > 1),
+    )
+    const hint =
+      meant === undefined
+        ? `"${`schism ${word}`.trim()} --help" lists the options`
+        : `did you mean "--${meant}"?`
+    return `unknown option ${stranger}; ${hint}`
   }
-  if (command !== undefined && message.startsWith('Not enough non-option arguments'))
-    return `too few arguments: expected schism ${command.command}`
+  if (command !== undefined && message.startsWith('Not enough non-option arguments')) {
+    const [example] = command.examples[0]!
+    return `too few arguments: expected schism ${command.command}, as in "schism ${example}"`
+  }
   if (/Argument: backend, Given: "vm"/.test(message))
     return '--backend vm: the virtual machine was removed; use --backend lockstep for exact replays'
+  const [, name, value = ''] = /Argument: (\S+), Given: "(.*?)", Choices/s.exec(message) ?? []
+  const chosen = name && (command?.positional?.[name] ?? Object.fromEntries(options)[name])
+  if (chosen && chosen.type === 'choice')
+    return `${command?.positional?.[name] ? word : `--${name}`} ${value}: unknown${suggestion(value, chosen.choices)}`
   const [, bare] = /^Not enough arguments following: (\S+)/.exec(message) ?? []
   if (bare !== undefined) return `--${bare}: expected a value`
   const [, , given] = /^Unknown (argument|command)s?: ([^,]+)/.exec(message) ?? []
-  return given === undefined
-    ? message.replaceAll(/\s*\n\s*/g, ' ')
-    : `unexpected argument ${JSON.stringify(given === DASH_PLACEHOLDER ? '-' : given)}`
+  if (given === undefined) return message.replaceAll(/\s*\n\s*/g, ' ')
+  const [option, first] = argv.slice(argv.lastIndexOf(given) - 2)
+  const isList = ['--faults', '-f', '--service', '--hosts'].includes(option ?? '')
+  const hint = isList ? `; separate the values by commas: ${option} ${first},${given}` : ''
+  return `unexpected argument ${JSON.stringify(given === DASH_PLACEHOLDER ? '-' : given)}${hint}`
 }
 
-/** The name of an option in a word: `--no-color` is `color`. */
-const optionNames = (word: string): readonly string[] => {
-  const [, , name] = /^--(no-)?([^=]+)/.exec(word) ?? []
-  return name === undefined ? [] : [name]
+/** `--no-color` is the option `color`, and `-wset` is `-w set`. A long name with one dash, such as `-seed`, is unknown. */
+const isUnknownOption = (word: string, names: readonly string[]): boolean => {
+  const [, long, short] = /^--(?:no-)?(.+)|^-([a-z])[\w-]*$/i.exec(word) ?? []
+  const name = long ?? (short && names.includes(word.slice(1)) && word.length > 2 ? word : short)
+  return name !== undefined && !names.includes(name)
 }

@@ -41,6 +41,7 @@ export const replayCommand = defineCommand({
     expect: undefined,
   },
   options,
+  common: ['runs', 'seeds', 'stop-at', 'branch', 'backend', 'version', 'control', 'json'],
   examples: [
     ['replay latest', 'on virtual time, the same history byte for byte'],
     ['replay valkey-torn-log', 'a known bug: acknowledged writes are lost after a power failure'],

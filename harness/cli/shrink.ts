@@ -14,6 +14,7 @@ export const shrinkCommand = defineCommand({
     budget: { ...budgetOption, usually: 'as for a hunt; it limits the search for the violation' },
     ...recordedRunOptions,
   },
+  common: ['budget', 'keep', 'backend', 'jobs', 'json'],
   examples: [
     ['shrink latest --keep findings', 'the last run, saved as a regression test'],
     [

@@ -68,7 +68,7 @@ describe('conflicting or incomplete system options', () => {
   test.each([
     ['--client redis', /--client: only works with --compose or --hosts$/],
     ['etcd --compose a.yml', /cannot be combined with the system etcd$/],
-    ['--compose a.yml --service a', /--compose a\.yml: expected --client NAME$/],
+    ['--compose a.yml --service a', /--compose a\.yml: expected --client and one of .*http/],
     ['--compose a.yml --service a --client redis --port 0', /--port 0: expected/],
     ['--compose a.yml --service a --client redis --name A/B', /--name A\/B: expected/],
   ])('are rejected: %s', async (words, message) => {

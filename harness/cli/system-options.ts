@@ -178,11 +178,12 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
     const workload = demand(args.parameters.workload, `--workload and one of ${known}`)
     return { program: args.program!, workload, ...defined({ name, nodeNames: args['node-names'] }) }
   }
+  const clients = `--client and one of ${listPlugInNames('protocols').join(', ')}; to call your own routes, write a test file ("schism init")`
   const common = defined({ name, askLeader: args['ask-leader'] })
   if (way === 'hosts')
     return {
       hosts: demand(splitLists(args.hosts), '--hosts HOST:PORT'),
-      client: demand(args.client, '--client NAME'),
+      client: demand(args.client, clients),
       ...common,
       ...withoutEmpty({
         faultCommand: args['fault-command'],
@@ -193,7 +194,7 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
   return {
     compose: args.compose,
     services: splitLists(args.service),
-    client: demand(args.client, '--client NAME'),
+    client: demand(args.client, clients),
     ...common,
     ...withoutEmpty({
       envFiles: args['env-file'],

@@ -31,6 +31,18 @@ export const testCommand = defineCommand({
     ...executionOptions,
     ...storeOption,
   },
+  common: [
+    'faults',
+    'workload',
+    'time-limit',
+    'backend',
+    'seed',
+    'runs',
+    'nodes',
+    'rate',
+    'compose',
+    'program',
+  ],
   examples: [
     ['test --faults slow:api-db:100ms', 'the test file in this folder ("schism init" writes one)'],
     ['test redis-sentinel --workload set --faults partition', 'acknowledged writes are lost'],

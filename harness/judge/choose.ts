@@ -135,6 +135,10 @@ export const notAModelError = async (
 ): Promise<OptionError> => {
   const checkers = await loadAllCheckers()
   if (checkers.has(name)) return checkerWithoutOption(name, option)
+  if (/serializable|linearizable|snapshot-isolation|read-committed|repeatable-read/.test(name))
+    return new OptionError(
+      `--model ${name}: expected a data type, such as register or list-append; did you mean --consistency ${name}?`,
+    )
   const known = [...Object.keys(builtInModels), ...checkers.keys()]
   return new OptionError(`unknown model ${JSON.stringify(name)}${suggestion(name, known)}`)
 }
