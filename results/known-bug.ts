@@ -51,6 +51,8 @@ export const knownBug = z.strictObject({
   source: z.string(),
   /** The versions that fixed the bug. */
   fixedIn: z.string(),
+  /** Set if the vendor describes this behaviour, so that it breaks no promise. */
+  isDocumented: z.literal(true).exactOptional(),
   /** The `affected` version has the bug; the `control` version does not. There is no control if no version or option avoids it. */
   affected: z.string(),
   control: z.string().exactOptional(),

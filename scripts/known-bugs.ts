@@ -6,8 +6,7 @@ import {
   type KnownBug,
   readKnownBugs,
 } from '../results/known-bug.ts'
-import { pluralize, printableLine } from '../results/report/text.ts'
-import type { Schedule } from '../results/schedule.ts'
+import { pluralize } from '../results/report/text.ts'
 import { formatTable } from './markdown.ts'
 
 const folder = join(import.meta.dirname, '..', 'corpus', 'known-bugs')
@@ -30,32 +29,6 @@ const describeMethod = ({ schedule, parameters }: KnownBug): string => {
   return `random operations, ${parameters.faults ? 'random' : 'no'} faults`
 }
 
-const MAX_LINE_LENGTH = 150
-const MAX_STEPS = 24
-
-/** Lists a plan's commands and faults in chronological order. The middle of a long list is omitted. */
-const listSteps = ({ calls = [], episodes }: Schedule): readonly string[] => {
-  const format = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
-  const commands = calls.map(({ at, thread, f, value }) => {
-    if (f !== 'command')
-      return { at, text: `client ${thread}: ${f}${value === null ? '' : ` ${format(value)}`}` }
-    const { send, expect } = value as { readonly send: unknown; readonly expect?: unknown }
-    const answer = expect === undefined ? '' : `   -> must answer ${format(expect)}`
-    return {
-      at,
-      text: `client ${thread}: ${printableLine(format(send), MAX_LINE_LENGTH)}${answer}`,
-    }
-  })
-  const faults = episodes.map(({ at = Number.MAX_VALUE, when, fault, plan }) => ({
-    at,
-    text: `fault: ${fault} ${format(plan)}${when === undefined ? '' : ` when ${format(when)}`}`,
-  }))
-  const steps = [...commands, ...faults].toSorted((a, b) => a.at - b.at).map(({ text }) => text)
-  const more = steps.length - MAX_STEPS
-  return more > 1 ? steps.toSpliced(MAX_STEPS / 2, more, `… ${more} more steps`) : steps
-}
-
-/** The command and the results on virtual time, for a bug that was first recorded in containers. */
 const describeLockstep = (name: string, { lockstep }: KnownBug): readonly string[] => {
   if (lockstep?.recorded === undefined) return []
   const { affected, control } = lockstep.recorded
@@ -104,15 +77,7 @@ const describeBug = ([name, bug]: ReplayedBug): readonly string[] => {
       ? [
           `An ordinary test finds it: \`npx schism test ${system} --version ${bug.affected} ${formatBugOptions(bug)}\``,
         ]
-      : [
-          '<details><summary>Steps</summary>',
-          '',
-          '```',
-          ...listSteps(schedule),
-          '```',
-          '',
-          '</details>',
-        ]),
+      : [`[Its plan](../../corpus/known-bugs/${name}.json) has the steps.`]),
   ]
 }
 
@@ -121,6 +86,7 @@ export const describeKnownBugs = (): string => {
     recorded === undefined ? [] : [[name, { ...bug, recorded }]],
   )
   const quick = bugs.filter(([, { recorded }]) => recorded.affected.foundS! <= 60)
+  const documented = bugs.filter(([, { isDocumented }]) => isDocumented)
   const ordinary = bugs.filter(([, { schedule }]) => schedule === undefined)
   const hunted = bugs.flatMap(([, bug]) => (bug.hunted ? [bug.hunted] : []))
   const seeds = hunted.map(
@@ -128,7 +94,8 @@ export const describeKnownBugs = (): string => {
   )
   const countFound = (least: number): number => seeds.filter(({ size }) => size >= least).length
   return [
-    `schism reproduces ${bugs.length} bugs, ${quick.length} of them within a minute of the first operation. ` +
+    `schism reproduces ${bugs.length - documented.length} bugs, and ${documented.length} behaviours that their vendors document. ` +
+      `Of all these, ${quick.length} show within a minute of the first operation. ` +
       `Ordinary workloads find ${ordinary.length} without a plan. ` +
       `${bugs.filter(([, bug]) => runsOnVirtualTime(bug)).length} have been reproduced on virtual time. ` +
       `[Default hunts](#default-hunts) have found ${countFound(1)} of the ${hunted.length} that were measured, ` +
@@ -145,7 +112,7 @@ export const describeKnownBugs = (): string => {
         'default hunt',
       ],
       bugs.map(([name, bug]) => [
-        `[${bug.title}](#${name})`,
+        `[${bug.title}](#${name})${bug.isDocumented ? ' (documented)' : ''}`,
         `${bug.system} ${bug.affected}`,
         describeControl(bug),
         describeMethod(bug),

@@ -22,6 +22,7 @@ interface Picture {
 
 const pictures: readonly Picture[] = [
   { name: 'violation', run: 'redis-sentinel-set', height: 900 },
+  { name: 'story', run: 'redis-sentinel-set', section: '.story' },
   { name: 'timeline', run: 'redis-replica-reads', section: '#timeline' },
   { name: 'charts', run: 'redis-sentinel-set', section: '#charts' },
   { name: 'proof', run: 'redis-replica-reads', section: '#partial' },

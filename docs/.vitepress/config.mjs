@@ -22,7 +22,7 @@ export default defineConfig({
     anchor: { slugify: slug },
     // GitHub shows {…} as text.
     attrs: { disable: true },
-    languageAlias: { edn: 'clojure' },
+    languageAlias: { edn: 'clojure', mjs: 'js' },
     config: renderLikeGitHub,
   },
   // The search index is one large chunk, which loads only when the search opens.

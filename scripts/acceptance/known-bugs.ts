@@ -11,9 +11,8 @@ const bugs = [...readKnownBugs(folder)]
 
 /** What the file says about the runs, without prose, statistics and what only hunts use. */
 const readInputs = (name: string): unknown => {
-  const { title, source, fixedIn, recorded, hunted, signature, lockstep, ...inputs } = JSON.parse(
-    readFileSync(join(folder, `${name}.json`), 'utf8'),
-  )
+  const { title, source, fixedIn, isDocumented, recorded, hunted, signature, lockstep, ...inputs } =
+    JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8'))
   return { ...inputs, lockstep: lockstep && { ...lockstep, recorded: undefined } }
 }
 

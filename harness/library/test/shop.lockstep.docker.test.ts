@@ -1,4 +1,4 @@
-/** Tests the shop by its own routes, on virtual time. The guides do the same in containers, and `npm run acceptance shop` does more. */
+/** Tests the shop by its own routes, on virtual time. `npm run acceptance shop` also does so in containers. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,7 +22,8 @@ test('the test file has at most 60 lines', () => {
   expect(readFileSync(join(folder, 'shop.schism.js'), 'utf8').split('\n').length).toBeLessThan(61)
 })
 
-test.each(SHOP_MISTAKES)(
+// The tutorial hunts the last mistake.
+test.each(SHOP_MISTAKES.slice(0, -1))(
   'a hunt finds that $bug breaks the invariant that $invariant',
   async ({ bug, invariant }) => {
     // With one job, the runs come in the same order on every machine. The budget only allows for a slow one.
@@ -30,6 +31,7 @@ test.each(SHOP_MISTAKES)(
     const output = stdout.replaceAll(/\s+/g, ' ')
     expect(output, all).toMatch(new RegExp(`^VIOLATION \\S+ broke the invariant "${invariant}"`))
     expect(output).toContain('exact: 2 of 2')
+    expect(output, all).toMatch(/what happened .* api → db #\d+/)
     // The sample may already show a mistake without any fault, and so may a busy run, with slow links or after a delay.
     expect(output, all).toMatch(
       /; no faults broken |; faults: slow|the last one before, delay-|the request "\w.*" from (api|worker) to \w+/,

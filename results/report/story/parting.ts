@@ -40,7 +40,8 @@ export const findParting = (
   passing: readonly Step[],
 ): Parting | undefined => {
   const extra = new Set(subtract(failing, passing))
-  const step = shown.find((one) => extra.has(one))
+  // A late message has left the common path when it was sent.
+  const [step] = shown.filter((one) => extra.has(one)).toSorted((a, b) => a.sentAt - b.sentAt)
   if (step === undefined) return undefined
   const distance = ({ sentAt }: Step): number => Math.abs(sentAt - step.sentAt)
   const request = step.causes.find((cause) => cause === step.partner)
