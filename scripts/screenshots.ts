@@ -8,21 +8,27 @@ import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { htmlReport } from '../results/report/html.ts'
 import { launchChromium } from '../results/report/testing/chromium.ts'
-import { type Recorded, recordedRun } from '../results/report/testing/recorded-runs.ts'
+import {
+  type Recorded,
+  recordedDoubleCharge,
+  recordedRun,
+} from '../results/report/testing/recorded-runs.ts'
 
 interface Picture {
   readonly name: string
-  readonly run: Recorded
+  readonly run: Recorded | 'shop'
   /** The URL fragment. */
   readonly address?: string
   /** The CSS selector of the section to capture. If absent, the first screen is captured. */
   readonly section?: string
   readonly height?: number
+  /** A longer section loses its start, px. */
+  readonly maxHeight?: number
 }
 
 const pictures: readonly Picture[] = [
   { name: 'violation', run: 'redis-sentinel-set', height: 900 },
-  { name: 'story', run: 'redis-sentinel-set', section: '.story' },
+  { name: 'story', run: 'shop', section: '.story', maxHeight: 760 },
   { name: 'timeline', run: 'redis-replica-reads', section: '#timeline' },
   { name: 'charts', run: 'redis-sentinel-set', section: '#charts' },
   { name: 'proof', run: 'redis-replica-reads', section: '#partial' },
@@ -52,13 +58,23 @@ const take = async (browser: Browser, picture: Picture, scheme: 'light' | 'dark'
   if (size > BYTES_MAX) throw new Error(`${path} is larger than ${BYTES_MAX / 1000} kB`)
 }
 
-const shoot = async (page: Page, { section }: Picture, path: string): Promise<void> => {
+const shoot = async (
+  page: Page,
+  { section, maxHeight = HIGH }: Picture,
+  path: string,
+): Promise<void> => {
   if (section === undefined) {
     await page.screenshot({ path })
     return
   }
   const box = (await page.locator(section).boundingBox())!
-  const clip = { x: box.x - 24, y: box.y, width: box.width + 48, height: box.height + 20 }
+  const cut = Math.max(0, box.height - maxHeight)
+  const clip = {
+    x: box.x - 24,
+    y: box.y + cut,
+    width: box.width + 48,
+    height: box.height - cut + 20,
+  }
   await page.screenshot({ path, fullPage: true, clip })
 }
 
@@ -68,7 +84,10 @@ try {
   await mkdir(folder, { recursive: true })
   for (const run of new Set(pictures.map((picture) => picture.run))) {
     const html = join(scratch, 'report.html')
-    await writeFile(html, await htmlReport(await recordedRun(run)))
+    await writeFile(
+      html,
+      await htmlReport(await (run === 'shop' ? recordedDoubleCharge() : recordedRun(run))),
+    )
     for (const picture of pictures.filter((one) => one.run === run))
       for (const scheme of ['light', 'dark'] as const) await take(browser, picture, scheme, html)
   }

@@ -144,7 +144,7 @@ const loadForRun = async (run: RunRecord, input: JudgeInput): Promise<Definition
  * @param builtIn its workload, if that comes with schism
  * @throws UsageError if the user has not named a file that the run needs
  */
-export const findOwnWorkload = async (
+export const findUserWorkload = async (
   run: RunRecord,
   input: JudgeInput,
   builtIn: Workload | undefined,

@@ -42,7 +42,7 @@ export const reportVerdict = async (
   if (found === undefined) return { verdict: judged, report: reportForeignHistory(judged, history) }
   const { folder, run } = found
   const needsPage = reportMode === 'report' || judged.outcome !== 'valid'
-  const evidence = needsPage || withActivity ? await readEvidence(folder, run, judged, history) : {}
+  let evidence: Evidence | undefined
   let verdict = judged
   let reportPath: string | undefined
   const { isSavedFinding } = await import('../../results/finding.ts')
@@ -51,6 +51,7 @@ export const reportVerdict = async (
     try {
       writeVerdict(folder, verdict)
       if (needsPage) {
+        evidence = await readEvidence(folder, run, verdict, history)
         const reported = { folder, run, verdict }
         writeAtomically(folder, files.report, await renderPage(reported, history, evidence))
         await writeMarkdown({ ...reported, history, ...evidence })
@@ -59,7 +60,9 @@ export const reportVerdict = async (
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
       verdict = withReasons(verdict, [classifyError(error)])
+      evidence ??= {}
     }
+  evidence ??= needsPage || withActivity ? await readEvidence(folder, run, verdict, history) : {}
   const text = consoleReport({ run, verdict, history, folder, reportPath, ...evidence })
   const report = { text, ...summarizeVerdict(run, verdict, history) }
   if (!withActivity) return { verdict, report }

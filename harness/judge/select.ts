@@ -68,7 +68,7 @@ export const selectCheckers = async (
     const workload =
       builtIn !== undefined && (run.checkers ?? input.ownFiles) === undefined
         ? builtIn
-        : await (await import('./own-plug-ins.ts')).findOwnWorkload(run, input, builtIn)
+        : await (await import('./own-plug-ins.ts')).findUserWorkload(run, input, builtIn)
     return { ...planCheckersWithNotes(run, workload), availability: availabilityChecker }
   }
   if (choice?.model === undefined) return {}

@@ -23,9 +23,11 @@ test('one success shows that the refusals are answers', () => {
 
 test.each([
   'HTTP 503: no leader',
+  'POST /refund: 422 nothing to refund',
+  'POST /order: 500 upstream said HTTP 404',
   'HTTP 409',
   'connect ECONNREFUSED 198.18.0.1:404',
   'timeout after 404 ms',
-])('a fault may cause "%s", so the run goes on', (error) =>
+])('a correct test may get "%s", so the run goes on', (error) =>
   expect(findEndS(() => ({ error }))).toBeUndefined(),
 )

@@ -11,13 +11,18 @@ export class HopelessOperations {
   private readonly succeeded = new Set<string>()
   private readonly refusals = new Map<string, { readonly since: number; count: number }>()
 
+  /** Whether other operations work, so that the final reads may still find a violation. */
+  get hasSuccesses(): boolean {
+    return this.succeeded.size > 0
+  }
+
   /** Returns the error that should end the run, if this event shows one. */
   handleEvent({ type, f, value, time, ...event }: HistoryEvent): BrokenClient | undefined {
     if (type === 'ok') this.succeeded.add(f)
     if (type === 'invoke' || this.succeeded.has(f)) return undefined
     // An action of a test file has its refusal as its value.
     const { error = typeof value === 'string' ? value : '' } = event
-    if (findCause(OPERATION_CAUSES, error) === undefined) return undefined
+    if (!findCause(OPERATION_CAUSES, error)?.isHopeless) return undefined
     const refused = this.refusals.get(f) ?? { since: time, count: 0 }
     this.refusals.set(f, refused)
     if (++refused.count < LIMIT.calls || time - refused.since < LIMIT.ns) return undefined

@@ -6,31 +6,39 @@
 export interface Cause {
   readonly pattern: RegExp
   readonly advice: string
+  /** Whether a correct application would hardly give only this answer to a correct call. */
+  readonly isHopeless?: true
 }
 
+/** Matches the status of an answer, as `--client http` and test files report it. Its body may name other codes. */
 const status = (codes: string): RegExp =>
-  new RegExp(String.raw`(HTTP|: |status( code)? )\s*(${codes})\b`)
+  new RegExp(
+    String.raw`(^|succeeded: |last one: (refused with ")?)(HTTP|[A-Z]+ /\S*:) (${codes})\b`,
+  )
 
 /** Errors of operations. Any of them may also be a right answer, so they count only for an operation that never succeeds. */
 export const OPERATION_CAUSES: readonly Cause[] = [
   {
-    pattern: status('401|403'),
+    pattern: status('401'),
+    isHopeless: true,
     advice:
       'The service wants a login. In a test file, log in with "setup" and send the token with "headers" (docs/guides/applications.md).',
   },
   {
     pattern: status('404|405'),
+    isHopeless: true,
     advice:
       'The service lacks this route or method: compare the call with its routes. --client http needs the fixed routes of ' +
       'docs/reference/compose.md; to call your own, write a test file (schism init).',
   },
   {
-    pattern: status('400|415|422'),
+    pattern: status('400|403|415|422'),
     advice:
-      'The service rejects the request itself: compare its body and headers with what the route expects.',
+      'The service rejects the request itself: compare its body, headers and user with what the route expects.',
   },
   {
     pattern: /fetch failed.*(ECONNREFUSED (127\.0\.0\.1|::1):|ENOTFOUND|EAI_AGAIN)/,
+    isHopeless: true,
     advice:
       'schism publishes no ports and no names on this machine. Call the service through "app", as in app.post(\'/orders\'), or give ' +
       'your driver app.address(SERVICE).',

@@ -18,7 +18,9 @@ const WIDTH = 160
 
 /** Keeps a text from becoming a link, an image, HTML or a mention of a user. */
 const escapeText = (text: string): string =>
-  text.replaceAll(/[\\`*_[\]<>|~&]/g, '\\$&').replaceAll(/[@#](?=\w)|:(?=\/\/)/g, '$&&#8203;')
+  text
+    .replaceAll(/[\\`*_[\]<>|~&]/g, '\\$&')
+    .replaceAll(/[@#](?=\w)|:(?=\/\/)|www(?=\.)/gi, '$&&#8203;')
 
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 

@@ -2,7 +2,7 @@
 
 /** Binary search: returns the first index in [low, high) whose value is at least `wanted`, or `high` if there is none. */
 export const lowerBound = (
-  column: Float64Array,
+  column: ArrayLike<number>,
   wanted: number,
   low = 0,
   high = column.length,

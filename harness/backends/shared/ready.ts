@@ -129,6 +129,7 @@ const pollReadiness = async (
     if (signal.aborted) break
     failure = { reason, asked: askedNodes?.last }
     if (slowStart?.isDue) await slowStart.examine(reason)
+    failure = { ...failure, reason: slowStart?.explain(reason) ?? reason }
     const grown = backsOff ? Math.round(BACK_OFF_SHARE * (clock.now() - begun)) : 0
     const pause = Math.max(milliseconds(POLL_MS), Math.min(grown, milliseconds(MAX_POLL_MS)))
     await sleep(clock, pause, signal)
@@ -138,14 +139,15 @@ const pollReadiness = async (
 
 /** How often a slow start says what it waits for. */
 const EXAMINATION_MS = 5000
-/** A server that sets itself up may listen elsewhere for a while, but it prints lines meanwhile. */
+/** A server that sets itself up may listen on localhost for a while, but it prints lines meanwhile. */
 const QUIET_EXAMINATIONS = 3
 
-/** Says what a start waits for, and ends it if a node has settled on another address than the clients use. */
+/** Says what a start waits for, and ends it if a node has settled on localhost. */
 class SlowStart {
   private examinedAt: number
   private lastState = ''
   private repeats = 0
+  private known = { reason: '', told: '' }
 
   constructor(private readonly request: ReadyRequest) {
     this.examinedAt = request.clock.now()
@@ -153,6 +155,11 @@ class SlowStart {
 
   get isDue(): boolean {
     return this.request.clock.now() - this.examinedAt >= milliseconds(EXAMINATION_MS)
+  }
+
+  /** Adds what the last examination has found out about this reason. */
+  explain(reason: string): string {
+    return reason === this.known.reason ? this.known.told : reason
   }
 
   /** @throws NotReady if more time cannot help */
@@ -166,8 +173,10 @@ class SlowStart {
     const state = why ? `${told} ${await node.readLastLines(3)}` : told
     this.repeats = state === this.lastState ? this.repeats + 1 : 0
     this.lastState = state
+    this.known = { reason, told }
     if (this.repeats === 0) progress?.(`waiting: ${cleanText(told)}`)
-    if (why && this.repeats >= QUIET_EXAMINATIONS)
+    // A server may open its port for metrics long before the one for clients.
+    if (node && why?.includes('only on') && this.repeats >= QUIET_EXAMINATIONS)
       throw new NotReady(`${systemName} is not ready: ${told}`, told, await quoteLogs([node]))
   }
 }

@@ -51,7 +51,7 @@ export interface WorkerOptions extends Pick<Heartbeat, 'capacity' | 'abilities'>
   readonly signer: Signer
   /** Whether the worker may execute the user's programs, files and images. */
   readonly allowsCode: boolean
-  /** Why this machine runs only programs on virtual time, if so. */
+  /** For each backend that can run only Maelstrom programs on this machine: why it cannot run servers. */
   readonly whyOnlyPrograms?: Readonly<Partial<Record<BackendName, string>>>
   readonly name?: string | undefined
   /** Replaces the usual deadline of each run, ms. */

@@ -32,7 +32,7 @@ import { buildHuntTopology, drawRun, type Hunt, possibleFaults } from './draw.ts
 import { EventFaults } from './event-faults.ts'
 import { type FailoverTime, stretchEpisodes } from './failover.ts'
 import { Knowledge } from './knowledge.ts'
-import { generateRounds, isBusyRun, type RoundsRequest } from './rounds.ts'
+import { generateRounds, isHighLoadRun, type RoundsRequest } from './rounds.ts'
 import { scenarios } from './scenarios.ts'
 import { withoutConflicts } from './schedules.ts'
 import { FaultSurvey } from './survey.ts'
@@ -163,7 +163,7 @@ export class CoverageGuide {
     const schedule = generateRounds(this.describeRun(seed, nodes), nth)
     if (schedule.episodes.length === 0) return undefined
     const run = this.planWith(schedule, { workload: this.variety.chooseWorkload(), nodes, seed })
-    const isFaster = isBusyRun(nth) && this.hunt.rate === undefined
+    const isFaster = isHighLoadRun(nth) && this.hunt.rate === undefined
     return isFaster ? planRun({ ...run, rate: MAX_VIRTUAL_RATE }, this.catalog) : run
   }
 

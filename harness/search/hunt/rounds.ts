@@ -284,7 +284,7 @@ const planLatency = (share: number, request: ScenarioRequest): readonly PlannedE
 }
 
 /** Every fourth run with rounds keeps its clients busy, so that logs grow until they are compacted. */
-export const isBusyRun = (nth: number): boolean => nth % 4 === 3
+export const isHighLoadRun = (nth: number): boolean => nth % 4 === 3
 
 /**
  * Generates the schedule of one run. It has no episodes if the faults or the time limit allow no round.
@@ -315,6 +315,6 @@ export const generateRounds = (given: RoundsRequest, nth: number): Schedule => {
   }
   if (episodes.length === 0 || request.isEven) return { episodes }
   const latency = planLatency(rotation ? 0.015 : random.pick(LATENCIES), request)
-  const hasBursts = topology.hasPrimaries && !isBusyRun(nth)
+  const hasBursts = topology.hasPrimaries && !isHighLoadRun(nth)
   return { ...(hasBursts && { load: 'bursts' }), episodes: [...latency, ...episodes] }
 }

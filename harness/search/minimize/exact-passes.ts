@@ -138,6 +138,25 @@ const shorten: MinimizerPass = async (minimizer) => {
   while (await keepFirstOf(minimizer, [shortenTimes], 0));
 }
 
+/** The numbers of words to which the name of a request is cut, if the fault still hits the right one. */
+const REQUEST_WORDS = [3, 6]
+
+/** A fix often changes the request that a finding names, as by a new header. With a shorter name, the finding still tests that fix. */
+const shortenRequests: MinimizerPass = async (minimizer) => {
+  for (const count of REQUEST_WORDS) {
+    const { run } = minimizer.best
+    const episodes = run.schedule.episodes.map((episode) => {
+      const { request } = Object(episode.plan)
+      if (typeof request !== 'string') return episode
+      const shorter = request.split(' ').slice(0, count).join(' ')
+      return { ...episode, plan: { ...Object(episode.plan), request: shorter } }
+    })
+    if (isDeepStrictEqual(episodes, run.schedule.episodes)) return
+    const candidate = { ...run, schedule: { ...run.schedule, episodes } }
+    minimizer.best = (await minimizer.find([candidate])) ?? minimizer.best
+  }
+}
+
 /** Tries the run without each of its faults, so that the finding can say whether it needs them all. */
 const tryEachFault: MinimizerPass = async (minimizer) => {
   for (let isSmaller = true; isSmaller; ) {
@@ -157,6 +176,7 @@ export const exactStrategy: MinimizerStrategy = {
     shortenEnd,
     (minimizer) => minimizer.withinShare(0.85, removeCallsAndFaults),
     (minimizer) => minimizer.withinShare(0.5, shorten),
+    shortenRequests,
     tryEachFault,
   ],
   isRuledOut: (candidate, failed) => isPartOf(candidate, failed),

@@ -34,7 +34,7 @@ const MAX_BATCHES = 50
 
 export const exploreBranches = async (options: BranchOptions): Promise<BranchMoment[]> => {
   const { endS, measure, isOver } = options
-  // Count the original run as one failing branch that starts at the end.
+  // The original run is one measurement already: a branch from its very end always fails.
   const moments = [{ atS: endS, violations: 1, runs: 1 }]
   for (let batch = 0; batch < MAX_BATCHES && !isOver(); batch++) {
     const atS = chooseMoment(moments, endS)

@@ -69,7 +69,7 @@ const describeRights = ({ pod, container }: ContainerContext): YamlMap => {
     runAsGroup = shared.runAsGroup,
     capabilities,
   } = container.securityContext
-  // An engine cannot set the group and keep the image's user, so that group becomes an additional one.
+  // Docker cannot set the primary group without the user. If only `runAsGroup` is given, it becomes a supplementary group.
   const groups = [
     shared.fsGroup,
     ...shared.supplementalGroups,

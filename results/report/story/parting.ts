@@ -9,13 +9,16 @@ export interface Parting {
 }
 
 /** Times, random IDs and the numbers of messages differ between any two runs. */
-const INCIDENTAL = /[\da-f-]*\d[\da-f-]{5,}|"(msg_id|in_reply_to)":\d+/g
+const dropIncidentals = (text: string): string =>
+  text
+    .replaceAll(/"(msg_id|in_reply_to)":\d+/g, '')
+    .replaceAll(/[\w.-]{10,}/g, (word) => (/^[\da-f.-]+$/.test(word) ? '' : word))
 
 const toLink = ({ from, to }: Step): string =>
   [from, to ?? ''].map((name) => (isClient(name) ? '' : name)).join()
 
 const toKey = (step: Step): string =>
-  `${toLink(step)} ${isHitByFault(step)} ${step.text.replaceAll(INCIDENTAL, '')}`
+  `${toLink(step)} ${isHitByFault(step)} ${dropIncidentals(step.text)}`
 
 /** Returns the steps that are left if each step of `others` cancels the first equal one. */
 const subtract = (steps: readonly Step[], others: readonly Step[]): readonly Step[] => {
@@ -34,7 +37,7 @@ const subtract = (steps: readonly Step[], others: readonly Step[]): readonly Ste
  * two logs would be a heartbeat. O(steps).
  * @param shown the steps of `failing` that concern the proof
  */
-export const findParting = (
+export const findFirstDivergence = (
   shown: readonly Step[],
   failing: readonly Step[],
   passing: readonly Step[],
@@ -46,7 +49,9 @@ export const findParting = (
   const distance = ({ sentAt }: Step): number => Math.abs(sentAt - step.sentAt)
   const request = step.causes.find((cause) => cause === step.partner)
   const answersSame = ({ partner }: Step) => !request || partner?.text === request.text
-  const [instead] = subtract(passing, failing)
+  // A retry may have cancelled the message that a fault has hit.
+  const same = isHitByFault(step) ? passing.filter(({ text }) => text === step.text) : []
+  const [instead] = (same.length > 0 ? same : subtract(passing, failing))
     .filter((other) => toLink(other) === toLink(step) && answersSame(other))
     .toSorted((a, b) => distance(a) - distance(b))
   return { step, instead }

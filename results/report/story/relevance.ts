@@ -15,6 +15,7 @@ export interface FocusCall {
   /** The words and numbers of its name and its input. */
   readonly words: readonly string[]
   readonly weight: number
+  readonly isWrong: boolean
 }
 
 export interface Focus {
@@ -32,9 +33,13 @@ const PASSED_ON = { effect: 0.97, cause: 0.85, partner: 0.99 }
 /** What a step can get without a link to the proof. */
 const BONUS = { hitByFault: 0.3, rarePrint: 0.7, rareOther: 0.35, atNode: 0.6 }
 const MIN_RELEVANCE = 0.2
+/** A step with such a link counts fully, however often its shape recurs. */
+const CLOSE_LINK = 0.7
+/** The share of a story that is kept for rare steps. */
+const RARE_SHARE = 0.3
 /** The logs round their times, so a request may seem to precede its call by this much, ns. */
 const ROUNDING_NS = 1e5
-/** The first two steps with one text show a repetition. Each further one keeps this share of the relevance of the one before. */
+/** The first two steps of one shape show a repetition. Each further one keeps this share of the relevance of the one before. */
 const REPEAT_SHARE = 0.4
 
 /** A node prints many lines about one event, and the first ones name it. Each keeps this share of the relevance of the one before. */
@@ -52,17 +57,23 @@ const findPlacesInBursts = (steps: readonly Step[]): ReadonlyMap<Step, number> =
   return places
 }
 
-/** Finds the request with which each call begins. If several clients call at once, the words of the input tell which it is. */
+/** Finds the request with which each call begins, and the wrong answer. If several clients call at once, the words of the input tell which it is. */
 const findCallStarts = (steps: readonly Step[], { calls }: Focus): ReadonlyMap<Step, number> => {
   const requests = steps.filter(({ from, to }) => to !== undefined && isClient(from))
   const starts = new Map<Step, number>()
-  for (const { span, words, weight } of calls.toSorted((a, b) => b.words.length - a.words.length)) {
+  for (const { span, words, weight, isWrong } of calls.toSorted(
+    (a, b) => b.words.length - a.words.length,
+  )) {
     const [best] = requests
       .filter((step) => !starts.has(step))
       .filter(({ sentAt }) => span[0] - ROUNDING_NS <= sentAt && sentAt <= span[1])
       .map((step) => ({ step, matches: findTerms(step.text, words).length }))
       .toSorted((a, b) => b.matches - a.matches || a.step.sentAt - b.step.sentAt)
     if (best !== undefined) starts.set(best.step, weight)
+    const answer = steps.find(
+      ({ at, to }) => isClient(to ?? '') && Math.abs(at - span[1]) < ROUNDING_NS,
+    )
+    if (answer !== undefined && isWrong) starts.set(answer, 1)
   }
   return starts
 }
@@ -118,8 +129,8 @@ export const chooseSteps = (
   const links = measureLinks(steps, focus, rarityOf)
   const repeats = new Map<string, number>()
   const placesInBursts = findPlacesInBursts(steps)
-  const rate = (step: Step): number => {
-    const { at, from, to, text, isPrinted } = step
+  const rate = (step: Step) => {
+    const { at, from, to, isPrinted } = step
     const distanceS = Math.min(...focus.moments.map((moment) => Math.abs(moment - at))) / 1e9
     const nearness = 0.5 + 0.5 * Math.exp(-distanceS)
     const rarity = rarityOf(step)
@@ -130,18 +141,22 @@ export const chooseSteps = (
       (isHitByFault(step) ? BONUS.hitByFault * rarity : 0) +
       (focus.node && [from, to].includes(focus.node) ? BONUS.atNode * (2 * nearness - 1) : 0)
     // A fault may hit thousands of heartbeats, which differ only in their numbers.
-    const key = links.get(step)! < MIN_RELEVANCE ? toShape(step) : `${from} ${to} ${text}`
-    const nth = (repeats.get(key) ?? 0) + 1
-    repeats.set(key, nth)
-    const isRoutine = nth > 2 && links.get(step)! < 0.7
-    return (links.get(step)! + bonus) * (isRoutine ? REPEAT_SHARE ** (nth - 2) : 1)
+    const isClose = links.get(step)! >= CLOSE_LINK
+    const nth = isClose ? 0 : (repeats.get(toShape(step)) ?? 0) + 1
+    if (!isClose) repeats.set(toShape(step), nth)
+    const share = nth > 2 ? REPEAT_SHARE ** (nth - 2) : 1
+    return { relevance: share * (links.get(step)! + bonus), surprise: share * bonus }
   }
-  const ranked = steps
-    .map((step) => ({ step, relevance: rate(step) }))
-    .filter(({ relevance }) => relevance >= MIN_RELEVANCE)
-    .toSorted((a, b) => b.relevance - a.relevance)
+  const rated = steps.map((step) => ({ step, ...rate(step) }))
   const chosen = new Set<Step>()
-  for (const { step } of ranked)
-    if (chosen.size < limit) for (const one of [step, step.partner ?? step]) chosen.add(one)
+  const choose = (by: 'relevance' | 'surprise', room: number): void => {
+    const ranked = rated.filter((one) => one[by] >= MIN_RELEVANCE).sort((a, b) => b[by] - a[by])
+    for (const { step } of ranked)
+      if (chosen.size < room) for (const one of [step, step.partner ?? step]) chosen.add(one)
+  }
+  // A replicated write has many steps. They must leave room for an election or a transfer that never names its value.
+  choose('relevance', limit * (1 - RARE_SHARE))
+  choose('surprise', limit)
+  choose('relevance', limit)
   return steps.filter((step) => chosen.has(step))
 }

@@ -3,6 +3,8 @@
 import type { LogLine, Span } from '../log-excerpt.ts'
 import { dropRepeats, isClient, type MessageLine, parseMessageLine } from '../message-lines.ts'
 import type { MessagePiece } from '../message-pieces.ts'
+import { lowerBound } from '../numbers.ts'
+import { findTerms } from './terms.ts'
 
 export interface Step extends MessageLine {
   /** Whether it is a line of a node's log. */
@@ -20,8 +22,9 @@ const PROMPT_NS = 5e6
 const ROUNDING_NS = 5e4
 /** A message that takes longer has been held up by a fault, ns. */
 const LATE_NS = 1e8
-/** Of a longer stretch of the log, only the start and the end are read. */
-const MAX_PIECES = 12
+/** Of a longer stretch of the log, only the start and the end are read in full. Each piece between them gives a few lines. */
+const MAX_PIECES = 8
+const MAX_MENTIONS = 100
 
 export const isHitByFault = ({ isLost, at, sentAt }: Step): boolean =>
   isLost || at - sentAt > LATE_NS
@@ -32,16 +35,29 @@ const toStep = (line: MessageLine): Step => ({
   sentAt: line.at - 1e6 * (Number.parseFloat(line.fate) || 0),
 })
 
-/** Parses the lines of the span. O(bytes of the pieces that overlap it). */
-export const readSteps = (pieces: readonly MessagePiece[], [from, to]: Span): Step[] => {
+/** Whether `readSteps` reads every line of a log. */
+export const isReadWhole = (pieces: readonly MessagePiece[]): boolean => pieces.length <= MAX_PIECES
+
+/** Parses the lines of the span. O(bytes of the pieces that overlap it). @param terms what a line in the middle of a long span must mention */
+export const readSteps = (
+  pieces: readonly MessagePiece[],
+  [from, to]: Span,
+  terms: readonly string[] = [],
+): Step[] => {
   const overlapping = pieces.filter(
     ({ fromNs }, at) => fromNs <= to && (pieces[at + 1]?.fromNs ?? Infinity) >= from,
   )
   const isNew = dropRepeats()
   return (
     overlapping
-      .filter((_, at) => at < MAX_PIECES / 2 || at >= overlapping.length - MAX_PIECES / 2)
-      .flatMap(({ bytes }) => new TextDecoder().decode(bytes).split('\n'))
+      .flatMap(({ bytes }, at) => {
+        const text = new TextDecoder().decode(bytes)
+        if (at < MAX_PIECES / 2 || at >= overlapping.length - MAX_PIECES / 2)
+          return text.split('\n')
+        const present = terms.filter((term) => text.includes(term))
+        const lines = present.length === 0 ? [] : text.split('\n')
+        return lines.filter((line) => findTerms(line, present).length > 0).slice(0, MAX_MENTIONS)
+      })
       .flatMap((text) => parseMessageLine(text) ?? [])
       .filter(({ at }) => from <= at && at <= to)
       // On a connection, a repeated message is a new request. The nodes' logs have the lines that they print.
@@ -64,34 +80,41 @@ const findConnection = ({ fate }: MessageLine): string | undefined =>
 
 /**
  * Sets `causes` and `partner`. An answer is caused by its request. Any other step, and an answer that has waited, reacts to what its node
- * has just received: on the same connection, or on any. O(steps).
+ * has just received: on the same connection, or on any. O(steps × log steps).
  * @param steps in the order of their times
  */
 export const linkSteps = (steps: readonly Step[]): void => {
-  const lastOnConnection = new Map<string | undefined, Step>()
-  const received = new Map<string, Step[]>()
+  const dialogues = new Map<
+    string | undefined,
+    { readonly last: Step; readonly isRepeat: boolean }
+  >()
+  const receipts = new Map<string, { readonly times: number[]; readonly steps: Step[] }>()
   for (const step of steps) {
-    const { from, to, sentAt, isLost, causes } = step
+    const { at, from, to, sentAt, isLost, causes } = step
     const connection = findConnection(step)
-    const isPrompt = ({ at }: Step): boolean => sentAt - at < PROMPT_NS
-    const before = lastOnConnection.get(connection)
+    const isPrompt = (earlier: Step): boolean => sentAt - earlier.at < PROMPT_NS
+    const { last: before, isRepeat } = dialogues.get(connection) ?? {}
     const other = before?.from === from ? undefined : before
     const request = step.fate.endsWith(' back') ? other : undefined
-    if (request !== undefined) [step.partner, request.partner] = [request, step]
-    const last = received.get(from)?.findLast(({ at }) => at <= sentAt + slackOf(step))
+    // After several requests in a row, nobody knows which of them this answers.
+    if (request !== undefined && !isRepeat) [step.partner, request.partner] = [request, step]
+    const received = receipts.get(from)
+    const last = received?.steps[lowerBound(received.times, sentAt + slackOf(step)) - 1]
     // A client follows its own plan, and a prompt answer has only its request as its cause.
     const isFree = !isClient(from) && !(request && isPrompt(request))
     const reactions = [other, last].filter((one) => isFree && one && isPrompt(one))
     causes.push(...[...new Set([request, ...reactions])].filter((one) => one !== undefined))
-    if (connection !== undefined) lastOnConnection.set(connection, step)
+    if (connection !== undefined)
+      dialogues.set(connection, { last: step, isRepeat: before?.from === from })
     if (to === undefined || isLost) continue
-    if (!received.has(to)) received.set(to, [])
-    received.get(to)!.push(step)
+    if (!receipts.has(to)) receipts.set(to, { times: [], steps: [] })
+    receipts.get(to)!.times.push(at)
+    receipts.get(to)!.steps.push(step)
   }
 }
 
 const slackOf = (step: Step): number =>
-  step.to === undefined || findConnection(step) ? 1000 : ROUNDING_NS
+  step.to === undefined || findConnection(step) ? 1500 : ROUNDING_NS
 
 /** Is the same for steps that differ only in their numbers. */
 export const toShape = ({ from, to, text }: Step): string =>

@@ -107,6 +107,24 @@ test('it chooses a log line by its value, whatever its words and however many ot
   ])
 })
 
+test('an answer after pipelined requests is not given to the last of them', () => {
+  const messages = toPieces([
+    [1.1, 'api -> redis (0.100 ms, #1) GET order-7'],
+    [1.1001, 'api -> redis (0.100 ms, #1) GET order-7 again'],
+    [1.1002, 'redis -> api (0.100 ms, #1 back) first'],
+  ])
+  expect(tell({ messages })!.rows.filter(({ answer }) => answer)).toEqual([])
+})
+
+test('the wrong element is found in the middle of a long log, which is not compared', () => {
+  const filler = `n1 -> n2 (0.100 ms, #1) ${'x'.repeat(1900)}`
+  const lines = Array.from({ length: 8000 }, (_, nth): Line => [1.01 + nth / 4000, filler])
+  const messages = toPieces([...lines, ...retry])
+  const story = tell({ messages, passing: toPieces([passing[0]!, ...lines, ...retry]) })!
+  expect(story.rows.map(({ text }) => text)).toContain('POST /charges order-7')
+  expect(story.rows.filter(({ parting }) => parting)).toEqual([])
+})
+
 test('there is no story if it would only repeat the proof', () => {
   expect(tell({})).toBeUndefined()
 })

@@ -19,9 +19,16 @@ import {
 import type { FaultView } from '../run-events.ts'
 import { formatDuration, printableLine } from '../text.ts'
 import { selectCrashLines } from './crash-lines.ts'
-import { findParting, type Parting } from './parting.ts'
+import { findFirstDivergence, type Parting } from './parting.ts'
 import { chooseSteps, type FocusCall } from './relevance.ts'
-import { isHitByFault, linkSteps, readSteps, type Step, toPrintedStep } from './steps.ts'
+import {
+  isHitByFault,
+  isReadWhole,
+  linkSteps,
+  readSteps,
+  type Step,
+  toPrintedStep,
+} from './steps.ts'
 import { listTerms, listValues, shortenAroundTerms } from './terms.ts'
 
 /** What the nodes of a run have left in its folder. */
@@ -114,13 +121,16 @@ export const tellStory = (
   const printed = logs.flatMap(({ lines }) => lines.filter(({ at }) => at !== undefined))
   const isInside = ({ at }: Step): boolean => span[0] <= at && at <= span[1]
   const prints = printed.map(toPrintedStep)
-  const around = readSteps(messages, [span[0] - USUAL_NS, span[1] + USUAL_NS])
+  const around = readSteps(messages, [span[0] - USUAL_NS, span[1] + USUAL_NS], terms)
   const sent = around.filter(isInside)
   const steps = [...sent, ...prints.filter(isInside)].toSorted((a, b) => a.at - b.at)
   linkSteps(steps)
   const focus = {
     terms: weights,
-    calls: operations.map((one, nth) => toFocusCall(one, nth < proof.operations.length)),
+    calls: operations.map((one, nth) => ({
+      ...toFocusCall(one, nth < proof.operations.length),
+      isWrong: one.invoke.index === proof.wrong,
+    })),
     moments: [...frame.map(({ at }) => at), ...(anomaly.time === undefined ? [] : [anomaly.time])],
     node: proof.total === 0 ? anomaly.node : undefined,
   }
@@ -135,14 +145,18 @@ export const tellStory = (
           ...selectCrashLines(anomaly, logs).map(toPrintedStep),
         ]
   if (shown.length === 0 && !isWholeRun) return undefined
-  const compared = compare(shown, sent, passing, span)
-  const shorten = (text: string): string => shortenAroundTerms(text, terms, width)
-  const rows = toRows(shown, frame, compared?.parting, shorten)
+  const compared = compare(shown, sent, [messages, passing].every(isReadWhole) ? passing : [], span)
+  const shorten = (text: string): string => shortenAroundTerms(toPlainJson(text), terms, width)
+  const told = frame.filter(({ at, kind }) => kind !== 'fault' || at <= span[1])
+  const rows = toRows(shown, told, compared?.parting, shorten)
   return { rows, isWholeRun, terms, comparison: compared?.sentence }
 }
 
 /** A call without an input is mostly a read. It shows the harm, and seldom causes it. */
-const toFocusCall = ({ invoke, completion }: Operation, isOfProof: boolean): FocusCall => {
+const toFocusCall = (
+  { invoke, completion }: Operation,
+  isOfProof: boolean,
+): Omit<FocusCall, 'isWrong'> => {
   const { time, f, key, value } = invoke
   return {
     span: [time, completion?.time ?? Infinity],
@@ -195,7 +209,7 @@ const compare = (
   const steps = readSteps(passing, [from, to + PASSING_SLACK_NS])
   linkSteps(steps)
   const sentence = printableLine(note.text.replace(/^note /, ''), 300)
-  return { sentence, parting: findParting(shown, sent, steps) }
+  return { sentence, parting: findFirstDivergence(shown, sent, steps) }
 }
 
 const describeParting = ({ step, instead }: Parting, shorten: (text: string) => string): string => {
@@ -204,6 +218,12 @@ const describeParting = ({ step, instead }: Parting, shorten: (text: string) => 
     return 'in the passing run, this arrives at once'
   return `the passing run has: ${shorten(instead.text)}`
 }
+
+/** Drops what makes JSON long and hard to wrap: the quotes around its keys, and the numbers of Maelstrom's messages. */
+const toPlainJson = (text: string): string =>
+  text
+    .replaceAll(/"(msg_id|in_reply_to)":\d+,?/g, '')
+    .replaceAll(/([{,])"(\w+)":/g, (_, before, key) => `${before === '{' ? '{' : ', '}${key}: `)
 
 const toName = (name: string): string => (isClient(name) ? 'clients' : printableLine(name, 40))
 

@@ -4,6 +4,7 @@
  * next to them.
  */
 
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Checker, unlimited } from '../../../checkers/core/checker.ts'
 import type { History } from '../../../checkers/core/history/history.ts'
@@ -13,6 +14,7 @@ import { explainViolation } from '../../../harness/judge/explanation.ts'
 import { scanLogFolder } from '../../../harness/judge/node-logs.ts'
 import { planWorkload } from '../../../harness/judge/plan-workload.ts'
 import { makeVerdictRecord, withNotes } from '../../../harness/judge/record.ts'
+import { readEvidence } from '../../../harness/judge/report.ts'
 import { judgeRules } from '../../../harness/judge/rules.ts'
 import { planRun } from '../../../harness/run/plan.ts'
 import type { RunRequest } from '../../../harness/run/request.ts'
@@ -30,15 +32,21 @@ export type Recorded =
   | 'etcd'
   | 'etcd-serializable-reads'
 
+type RecordedRun = Required<Pick<PageInput, 'run' | 'verdict' | 'history' | 'logs'>>
+
+/** The finding of the tutorial for applications, with its messages and those of its passing run. Its verdict is the stored one. */
+export const recordedDoubleCharge = async (): Promise<PageInput> => {
+  const at = join(folder, 'shop-double-charge')
+  const [run, verdict] = [readRun(at), JSON.parse(readFileSync(join(at, 'verdict.json'), 'utf8'))]
+  const { history } = readHistory(join(at, 'history.jsonl'))
+  return { run, verdict, history, ...(await readEvidence(at, run, verdict, history)) }
+}
+
 /** A run, its history, its verdict and, where they were kept, its logs. */
-export const recordedRun = async (
-  name: Recorded,
-): Promise<Required<Omit<PageInput, 'messages' | 'passing' | 'replayCommand' | 'branches'>>> =>
+export const recordedRun = async (name: Recorded): Promise<RecordedRun> =>
   name === 'redis-sentinel-set' ? whole(name) : planned(name)
 
-const whole = async (
-  name: string,
-): Promise<Required<Omit<PageInput, 'messages' | 'passing' | 'replayCommand' | 'branches'>>> => {
+const whole = async (name: string): Promise<RecordedRun> => {
   const run = readRun(join(folder, name))
   const { history } = readHistory(join(folder, name, 'history.jsonl'))
   const logs = join(folder, name, 'logs')
@@ -47,9 +55,7 @@ const whole = async (
   return { run, history, verdict, logs: nodeLogs(logs, run, spans) }
 }
 
-const planned = async (
-  name: Planned,
-): Promise<Required<Omit<PageInput, 'messages' | 'passing' | 'replayCommand' | 'branches'>>> => {
+const planned = async (name: Planned): Promise<RecordedRun> => {
   const { history } = readHistory(join(folder, `${name}.jsonl`))
   const request: RunRequest = { ...common, ...requests[name] }
   const run: RunRecord = {

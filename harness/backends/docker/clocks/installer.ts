@@ -7,7 +7,7 @@ import { monotonicMs } from '../../../base/clock.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import type { MappedProcess, ScannedProcess, VdsoAccess, WriteOutcomes } from '../memory.ts'
 import type { VdsoPatch } from './image.ts'
-import { buildHeader, isSkewed, isUniform, type NodeSkews } from './skews.ts'
+import { appliesToAllProcesses, buildHeader, isSkewed, type NodeSkews } from './skews.ts'
 
 /** How long to retry. A thread may be executing the bytes to be patched, and new processes keep starting. */
 const CONVERGE_MS = 15_000
@@ -53,7 +53,7 @@ export class PatchInstaller {
   async step(targets: readonly ClockTarget[]): Promise<readonly Correction[]> {
     const known = targets.map(
       ({ container, skews }) =>
-        [container, isUniform(skews) ? this.wanted(skews, '') : undefined] as const,
+        [container, appliesToAllProcesses(skews) ? this.wanted(skews, '') : undefined] as const,
     )
     const scanned = await this.memory.scan(this.patch.ranges, new Map(known))
     const targetByContainer = new Map(targets.map((target) => [target.container, target]))

@@ -49,7 +49,7 @@ export const buildHeader = ({ changes, now, before }: NodeSkews, process: string
   encodeHeader(changes, computeShifts(now, process), computeShifts(before, process))
 
 /** Whether every process of the node gets the same header. */
-export const isUniform = ({ now, before }: NodeSkews): boolean =>
+export const appliesToAllProcesses = ({ now, before }: NodeSkews): boolean =>
   [...now, ...before].every(({ scope }) => scope.process === undefined)
 
 const appliesTo = ({ scope }: ActiveSkew, process: string): boolean =>

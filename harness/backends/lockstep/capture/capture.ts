@@ -10,7 +10,7 @@ import type { RunningCluster } from '../../cluster.ts'
 import { formatMessageLine } from '../../shared/message-log.ts'
 import type { EventFields } from '../protocol.ts'
 import type { Supervisor } from '../supervisor.ts'
-import { maskPacket } from './masking.ts'
+import { maskBytes, maskPackets } from './masking.ts'
 import { formatPcap } from './pcap.ts'
 import { toReadable } from './readable.ts'
 
@@ -26,7 +26,10 @@ const EVENT_BYTES = 300
 const describeDiskCall = ({ action, file, detail, bytes }: DiskCall): string => {
   const name = file || (action === 'sync' ? 'all files' : 'the data folder')
   if (action !== 'write') return `${action} ${name}${detail && ` to ${detail}`}`
-  const content = toReadable(maskPacket(bytes), '')
+  const whole = toReadable(maskBytes(bytes), '')
+  // The last word of a write that was cut off may be the start of a secret.
+  const isCut = bytes.length < Number.parseInt(detail, 10)
+  const content = isCut ? `${whole.replace(/[^\s"',]*$/, '')}…` : whole
   return `write ${name}, ${detail}${content && `: ${content}`}`
 }
 
@@ -68,7 +71,7 @@ export class Capture {
   private async save(folder: string, names: readonly string[]): Promise<void> {
     await mkdir(folder, { recursive: true })
     const { describePackets } = await import('./protocols.ts')
-    const packets = this.packets.map((one) => ({ ...one, bytes: maskPacket(one.bytes) }))
+    const packets = maskPackets(this.packets)
     const path = join(folder, MESSAGE_LOG)
     // schism routes the messages of a Maelstrom program itself, and has already logged them.
     const routed = existsSync(path) ? (await readFile(path, 'utf8')).split(/(?<=\n)/) : []

@@ -1,24 +1,32 @@
 /** Masks the secrets in captured bytes. Each keeps its length, so that the messages around it can still be parsed. */
 import { replaceSecrets } from '../../../base/secrets.ts'
+import type { Packet } from './capture.ts'
 
 const toStars = (text: string): string => '*'.repeat(text.length)
 
-const NAME = String.raw`[\w-]*(?:password|passwd|secret|api[-_]?key|(?:access|refresh|id|auth|session|csrf)[-_]?token|jwt)`
+/** The end of a name whose value is secret. A plain `key` or `token` is rather an idempotency key or a fencing token, which a proof needs. */
+const NAME = String.raw`(?:(?:password|passwd|requirepass|secret)[\w-]{0,20}|authorization|cookie|jwt|(?:api|private|access)[-_]?key|(?:api|access|refresh|id|auth|session|csrf|security)[-_]?token)`
 
 /** Secrets that schism cannot know, such as the token of a login. Group 1 is the text before the secret, and group 2 the secret. */
 const PLACES = [
-  new RegExp(String.raw`(\n(?:[\w-]*(?:authorization|cookie|token)|${NAME}): *)([^\r\n]+)`, 'gi'),
-  new RegExp(String.raw`("${NAME}" *: *")((?:[^"\\]|\\.)+)`, 'gi'),
-  // A short token is rather a lock's fencing token, which a proof needs.
-  /("token" *: *")((?:[^"\\]|\\.){16,})/gi,
-  new RegExp(String.raw`([?&\n](?:token|${NAME})=)([^&\s]+)`, 'gi'),
-  // Redis: AUTH USER PASSWORD, also as a part of HELLO, and AUTH PASSWORD.
-  /(\$4\r\nauth\r\n(?:\$\d+\r\n[^\r]*\r\n)?\$\d+\r\n)([^\r]+)/gi,
-  // PostgreSQL: a password, or its hash.
-  /^(p\0\0..)([ -~]+)(?=\0$)/gs,
-]
+  // Headers of HTTP
+  String.raw`(\n[\w-]{0,30}(?:${NAME}|token): *)([ -~]+)(?=\r)`,
+  // JSON, also inside a string of JSON
+  String.raw`(${NAME}" *: *")((?:[ !#-[\]-~\x80-\xff]|\\.){1,8192})`,
+  String.raw`(${NAME}\\" *: *\\")([ !#-[\]-~\x80-\xff]+)`,
+  '("token" *: *")([!#-~]{16,})',
+  // Queries and forms
+  String.raw`((?:${NAME}|[?&\n]token)=)([\w%.~+/=!*@-]+)`,
+  // SQL
+  "((?:password|identified by) *=? *')([ -&(-~]+)",
+  // Redis: AUTH USER PASSWORD, also as a part of HELLO; AUTH PASSWORD; and a setting or a field
+  String.raw`(\$4\r\nauth\r\n(?:\$\d+\r\n[^\r]{0,256}\r\n)?\$\d+\r\n)([^\r]+)`,
+  String.raw`(${NAME}\r\n\$\d+\r\n)([^\r]+)`,
+  // PostgreSQL: a password, or its hash
+  /((?:^|\0)p\0\0\0.)([ -~]{4,})(?=\0)/gs,
+].map((place) => (typeof place === 'string' ? new RegExp(place, 'gi') : place))
 
-export const maskPacket = (bytes: Buffer): Buffer => {
+export const maskBytes = (bytes: Buffer): Buffer => {
   const text = bytes.toString('latin1')
   const masked = PLACES.reduce(
     (done, place) =>
@@ -26,4 +34,25 @@ export const maskPacket = (bytes: Buffer): Buffer => {
     replaceSecrets(text, toStars),
   )
   return masked === text ? bytes : Buffer.from(masked, 'latin1')
+}
+
+/** Masks each direction of a connection as a whole, because a secret may lie across two packets. */
+export const maskPackets = (packets: readonly Packet[]): readonly Packet[] => {
+  const streams = new Map<string | number, number[]>()
+  for (const [nth, { connection, isFromOpener }] of packets.entries()) {
+    const name = connection === 0 ? nth : `${connection} ${isFromOpener}`
+    if (!streams.has(name)) streams.set(name, [])
+    streams.get(name)!.push(nth)
+  }
+  const masked = [...packets]
+  for (const places of streams.values()) {
+    const whole = maskBytes(Buffer.concat(places.map((nth) => packets[nth]!.bytes)))
+    let end = 0
+    for (const nth of places) {
+      const start = end
+      end += packets[nth]!.bytes.length
+      masked[nth] = { ...packets[nth]!, bytes: whole.subarray(start, end) }
+    }
+  }
+  return masked
 }

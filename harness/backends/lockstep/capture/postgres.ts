@@ -11,6 +11,8 @@ const MAJOR_VERSION = 3
 /** In place of the version, this asks for TLS or GSS, or cancels a query. */
 const SPECIAL_REQUEST = 1234
 const MAX_VALUE = 200
+/** A connection with a longer message is shown as strings from there on. */
+const MAX_MESSAGE = 2 ** 20
 
 const readStrings = (body: Buffer, count: number): readonly string[] =>
   body.toString().split('\0', count)
@@ -54,8 +56,8 @@ class Session {
       // Until the session has started, a message has no byte for its type.
       const start = this.hasStarted ? 1 : 0
       const end = this.open.length < start + 4 ? Infinity : start + this.open.readUInt32BE(start)
+      if (end < start + 4 || this.open.length > MAX_MESSAGE) throw new Error('expected a length')
       if (this.open.length < end) return
-      if (end < start + 4) throw new Error('expected a length')
       this.readRequest(this.open.toString('latin1', 0, start), this.open.subarray(start + 4, end))
       this.open = this.open.subarray(end)
     }
@@ -98,7 +100,8 @@ class Session {
 
   private describeRow(values: readonly (string | null)[]): string {
     const cells = values.map((value, at) => {
-      const text = value === null ? 'NULL' : describeValue(Buffer.from(value))
+      const isSecret = /password|secret/i.test(this.columns[at] ?? '')
+      const text = value === null ? 'NULL' : isSecret ? '***' : describeValue(Buffer.from(value))
       return this.columns[at] === undefined ? text : `${this.columns[at]}: ${text}`
     })
     return `{${cells.join(', ')}}`

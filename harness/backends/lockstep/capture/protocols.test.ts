@@ -3,7 +3,7 @@ import { serialize } from 'pg-protocol'
 import { describe, expect, test } from 'vitest'
 import { addSecret } from '../../../base/secrets.ts'
 import type { Packet } from './capture.ts'
-import { maskPacket } from './masking.ts'
+import { maskBytes, maskPackets } from './masking.ts'
 import { formatPcap } from './pcap.ts'
 import { describePackets } from './protocols.ts'
 
@@ -14,11 +14,11 @@ const toPacket = ([way, bytes]: Part): Packet => ({
   ...(way === '>'
     ? { from: 0, fromPort: 40_000, to: 1, toPort: 80 }
     : { from: 1, fromPort: 80, to: 0, toPort: 40_000 }),
-  bytes: maskPacket(Buffer.from(bytes)),
+  bytes: Buffer.from(bytes),
 })
 
 const read = (...parts: readonly Part[]): readonly string[] =>
-  describePackets(parts.map(toPacket)).map(({ text }) => text)
+  describePackets(maskPackets(parts.map(toPacket))).map(({ text }) => text)
 
 const fromServer = (type: string, ...body: readonly (string | readonly number[])[]): Buffer => {
   const bytes = Buffer.concat(body.map((part) => Buffer.from(part as string)))
@@ -119,22 +119,38 @@ test.each<[string, string | Buffer]>([
   ['a header', 'GET / HTTP/1.1\r\nAuthorization: Bearer hunter-22\r\n\r\n'],
   ['a cookie', 'HTTP/1.1 200 OK\r\nSet-Cookie: id=hunter-22\r\n\r\n'],
   ['a query', 'GET /?a=1&api_key=hunter-22 HTTP/1.1\r\n\r\n'],
+  ['a form', 'password=hunter-22&user=a'],
+  ['JSON in JSON', JSON.stringify(JSON.stringify({ secret_key: 'hunter-22' }))],
+  ['SQL', "CREATE ROLE r PASSWORD 'hunter-22'"],
+  ['a field of Redis', '$8\r\npassword\r\n$9\r\nhunter-22\r\n'],
   ['JSON', '{"user": "a", "password": "hunter-22"}'],
   ['Redis', '*3\r\n$4\r\nAUTH\r\n$3\r\napp\r\n$9\r\nhunter-22\r\n'],
   ['PostgreSQL', serialize.password('hunter-22')],
   ['any bytes, if schism knows it', '\0\u0001known-hunter-22\0'],
-])('a secret in %s is masked, and keeps its length', (_, text) => {
+])('a secret in %s is masked across packets, and keeps its length', (_, text) => {
   addSecret('known-hunter-22')
-  const masked = maskPacket(Buffer.from(text))
+  const bytewise = [...Buffer.from(text)].map((byte) => toPacket(['>', Buffer.of(byte)]))
+  const masked = Buffer.concat(maskPackets(bytewise).map(({ bytes }) => bytes))
   expect(masked.toString()).not.toContain('hunter')
   expect(masked).toHaveLength(text.length)
+})
+
+test('masking leaves the next message alone', () => {
+  const queries = Buffer.concat([serialize.query("SELECT '/x?token=1'"), serialize.query('COMMIT')])
+  expect(read(...postgres.slice(0, 3), ['>', queries]).at(-1)).toBe("SELECT '/x?token=*' COMMIT")
+})
+
+test('a long prepared statement does not multiply', () => {
+  const binds = Buffer.concat(Array(400).fill(serialize.bind({ statement: 'q' })))
+  const parse = serialize.parse({ name: 'q', text: 'x'.repeat(500_000) })
+  expect(read(...postgres.slice(0, 3), ['>', parse], ['>', binds]).at(-1)).toHaveLength(2000)
 })
 
 test('keys and fencing tokens are not masked', () => {
   const bytes = Buffer.from(
     'POST / HTTP/1.1\r\nIdempotency-Key: a-1\r\n\r\n{"key":"a-1","token":"34"}',
   )
-  expect(maskPacket(bytes)).toEqual(bytes)
+  expect(maskBytes(bytes)).toEqual(bytes)
 })
 
 test('the pcap file has each stream without gaps, also if a packet is too long for IP', () => {

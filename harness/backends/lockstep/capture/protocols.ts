@@ -15,6 +15,9 @@ export interface Protocol {
   open(say: (text: string) => void): { readonly request: Reader; readonly answer: Reader }
 }
 
+/** The characters of one packet's text, and of all texts. A few bytes can stand for a long prepared statement. */
+const MAX_TEXT = { packet: 2000, all: 1e8 }
+
 const PROTOCOLS: readonly Protocol[] = [http, postgres, redis]
 
 const isTls = (bytes: Buffer): boolean =>
@@ -26,9 +29,14 @@ const describeUnknown = (bytes: Buffer): string =>
 const openConnection = (first: Packet): ((packet: Packet) => string) => {
   const said: string[] = []
   const protocol = PROTOCOLS.find((one) => first.isFromOpener && one.matches(first.bytes))
-  let readers = protocol?.open((text) => said.push(text))
+  let room = 0
+  let readers = protocol?.open((text) => {
+    if (room > 0) said.push(text.slice(0, room))
+    room -= text.length + 1
+  })
   return ({ bytes, isFromOpener }) => {
     if (readers === undefined) return describeUnknown(bytes)
+    room = MAX_TEXT.packet
     try {
       readers[isFromOpener ? 'request' : 'answer'](bytes)
       return said.splice(0).join(' ')
@@ -52,5 +60,10 @@ export const describePackets = (
     if (!connections.has(connection)) connections.set(connection, openConnection(packet))
     return connections.get(connection)!(packet)
   }
-  return packets.map((packet) => ({ packet, text: describe(packet) })).filter(({ text }) => text)
+  let room = MAX_TEXT.all
+  return packets.flatMap((packet) => {
+    const text = room > 0 ? describe(packet) : ''
+    room -= text.length
+    return text === '' ? [] : { packet, text }
+  })
 }

@@ -67,7 +67,7 @@ export class CodeWatch {
 
   private async readNodeReports(): Promise<void> {
     const { supervisor, clock } = this
-    // The script has yet to report the final reads.
+    // Waits until the coverage script in each node has reported the code that the final reads ran.
     await clock.run(sleep(clock, milliseconds(2 * REPORT_PERIOD_MS)))
     const roots = [...new Set(this.nodes.map(({ root }) => root))]
     const read = () => roots.flatMap((root) => readNodeCoverage(supervisor.toHostPath(root)))

@@ -39,8 +39,7 @@ void capture_write(Thread *thread, const Disk *disk, Write write) {
 
 /* Call this when a sync of this file, or of all files if `fd` is -1, takes effect. */
 void capture_sync(const Disk *disk, int fd) {
-  if (disk->is_captured)
-    capture_call(disk, fd < 0 ? "sync" : "fsync", fd, "", (Bytes){0});
+  if (disk->is_captured) capture_call(disk, fd < 0 ? "sync" : "fsync", fd, "", (Bytes){0});
 }
 
 /* Reports a new name or size. Writes have their own report, because a change has only one page. */

@@ -74,7 +74,8 @@ static void enqueue(const Node *sender, const Node *receiver, Message message) {
   count_message(sender, receiver);
   for (int copies = count_copies(link); copies > 0 && datagram_count < MAX_DATAGRAMS; copies--) {
     Datagram *datagram = resize(NULL, sizeof *datagram + message.size), **place = &datagrams;
-    *datagram = (Datagram){NULL, sender, receiver, link, now(), now() + draw_latency(link), message};
+    *datagram =
+        (Datagram){NULL, sender, receiver, link, now(), now() + draw_latency(link), message};
     datagram->message.data = memcpy(datagram->data, message.data, message.size);
     while (*place && (*place)->due <= datagram->due) place = &(*place)->next;
     datagram->next = *place;

@@ -87,7 +87,8 @@ int find_server_port(const Node *client, int port) {
 
 static void add_packet(Stream *stream, int kind, const char *data, size_t size) {
   Packet *packet = resize(NULL, sizeof *packet + size);
-  *packet = (Packet){.kind = kind, .sent_at = now(), .due = now() + draw_latency(stream->link), .size = size};
+  *packet = (Packet){
+      .kind = kind, .sent_at = now(), .due = now() + draw_latency(stream->link), .size = size};
   memcpy(packet->data, data, size);
   if (stream->first) stream->last->next = packet;
   else stream->first = packet;

@@ -142,7 +142,7 @@ static int check_request(Thread *thread, const Request *request) {
   int opcode = request->block.aio_lio_opcode;
   bool is_read = opcode == IOCB_CMD_PREAD || opcode == IOCB_CMD_PREADV;
   bool is_known = is_read || is_write(&request->block) || is_sync(&request->block);
-  /* The supervisor has more rights on the files of /proc than the node. */
+  /* Excludes /proc, where the supervisor could access files that the node may not. */
   if (is_known && (S_ISREG(file.st_mode) || S_ISDIR(file.st_mode)) && !is_in_proc(request->file))
     return 0;
   note_call(thread, DIFFERS(asynchronous_poll), 3);
