@@ -86,7 +86,7 @@ const explainParseError = (
   const [, name, value = ''] = /Argument: (\S+), Given: "(.*?)", Choices/s.exec(message) ?? []
   const chosen = name && (command?.positional?.[name] ?? Object.fromEntries(options)[name])
   if (chosen && chosen.type === 'choice')
-    return `${command?.positional?.[name] ? word : `--${name}`} ${value}: unknown${suggestion(value, chosen.choices)}`
+    return `${command?.positional?.[name] ? word : `--${name}`} ${value}: unknown${suggestion(value, chosen.choices)}${word === 'init' ? '; for your own application, run "schism init" beside its compose file' : ''}`
   const [, bare] = /^Not enough arguments following: (\S+)/.exec(message) ?? []
   if (bare !== undefined) return `--${bare}: expected a value`
   const [, , given] = /^Unknown (argument|command)s?: ([^,]+)/.exec(message) ?? []

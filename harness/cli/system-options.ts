@@ -5,7 +5,7 @@ import type { UserSystem } from '../../results/user-system.ts'
 import { listPlugInNames } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import type { SystemRequest } from '../commands/system.ts'
-import { findTestFile } from '../targets/test-file.ts'
+import { findTestFile, suggestTestFile } from '../targets/test-file.ts'
 import { type Arguments, type CommandOptions, splitLists } from './command.ts'
 import { parsePlugInOptions, type planOption, type plugInOptions } from './shared-options.ts'
 
@@ -160,11 +160,11 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
     const ways = all.filter((one) => companions[one]?.includes(astray))
     throw new UsageError(`--${astray}: only works with --${ways.join(' or --')}`)
   }
-  if (system !== undefined) return system
+  if (system !== undefined) return refuseStrayValue(system, args)
   if (way === undefined)
     throw new UsageError(
       'expected a test file ("schism init" writes one), a system from "schism list", a file (./my-system.ts), ' +
-        '--compose FILE, --program FILE or --hosts HOST:PORT',
+        `--compose FILE, --program FILE or --hosts HOST:PORT${suggestTestFile()}`,
     )
   if (name !== undefined && !/^[a-z0-9][a-z0-9_-]*$/.test(name))
     throw new UsageError(`--name ${name}: expected lowercase letters, digits, - and _`)
@@ -205,6 +205,19 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
     }),
     ...defined({ port: args.port }),
   }
+}
+
+/** A second word after an option is taken for the system. @throws UsageError if it looks like a part of that option's value */
+const refuseStrayValue = (system: string, { parameters: { faults } }: SystemArguments): string => {
+  if (faults !== undefined && listPlugInNames('faults').includes(system))
+    throw new UsageError(
+      `${system} is a fault; separate faults by commas: --faults ${faults.join()},${system}`,
+    )
+  if (/^(ms|s|m|h|(sec|second|min|minute|hour)s?)$/.test(system))
+    throw new UsageError(
+      `unexpected argument "${system}"; write a duration as one word, such as 30s or 5m`,
+    )
+  return system
 }
 
 const withoutEmpty = <T extends Record<string, readonly string[]>>(lists: T): Partial<T> =>

@@ -65,6 +65,18 @@ const textOf = async (path: string, file: string): Promise<string> => {
   }
 }
 
+/** Node's messages about schism's own modules name files in `dist/`, and so look like a broken installation. */
+const explainLoadError = (error: unknown): string => {
+  const message = messageOf(error)
+  if (message.startsWith("Cannot find module 'file:"))
+    return 'found require, expected import … from and export default'
+  const [, name] =
+    /\/(?:dist\/packed|harness)\/.* does not provide an export named '(\w+)'/.exec(message) ?? []
+  return name === undefined
+    ? message
+    : `${name} is not in this entry of schism; defineTest and the invariants are in 'schism/test', and docs/reference/api lists the rest`
+}
+
 const load = (path: string, text: string): Promise<Exports> =>
   withTempFolder(async (folder) => {
     const module = join(folder, 'system.mjs')
@@ -73,7 +85,9 @@ const load = (path: string, text: string): Promise<Exports> =>
     addBundle(href, text)
     return import(href)
   }).catch((error: unknown) => {
-    throw new UsageError(`${path}: cannot be loaded: ${messageOf(error)}${describePlaceOf(error)}`)
+    throw new UsageError(
+      `${path}: cannot be loaded: ${explainLoadError(error)}${describePlaceOf(error)}`,
+    )
   })
 
 /** The required members of each kind of plug-in, and their types. */

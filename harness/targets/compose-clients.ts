@@ -81,6 +81,13 @@ const listContainers = ({ nodes, helpers = [] }: Cluster, directory: readonly Di
   })
 }
 
+/** Waiting cannot help a healthcheck whose program the image lacks. */
+const refuseMissingCommand = (error: unknown): never => {
+  throw messageOf(error).includes('executable file not found')
+    ? new BrokenClient(`healthcheck of ${messageOf(error)}`)
+    : error
+}
+
 class ServiceAccess {
   /** The login details that were read from each node's container. They supplement the details in the compose file. */
   private readonly learned = new Map<string, Pick<Target, 'environment' | 'command'>>()
@@ -125,7 +132,7 @@ class ServiceAccess {
     await Promise.all(
       [...new Set([...cluster.nodes, ...listServingNodes(cluster)])].map(async (node) => {
         const { health } = this.serviceOf(node)
-        if (health !== undefined) await cluster.exec(node.name, health)
+        if (health !== undefined) await cluster.exec(node.name, health).catch(refuseMissingCommand)
         if (!node.serves) return
         try {
           if (this.directory === undefined) await this.learn({ cluster, node, options: {} })

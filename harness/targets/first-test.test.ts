@@ -108,3 +108,15 @@ test('a project may lie in a folder whose name has a colon', async () => {
   const peer = { ...system.members(1)[0]!, address: '127.0.0.1' }
   expect(system.spec(peer, [peer], {}).settings!.binds).toEqual([{ from: cwd, to: '/app' }])
 })
+
+test.each([
+  ['const a = {}\n\na.b.c()', /cannot be loaded: .* \(at a.schism.ts:3:5\)$/],
+  ["import { defineTest } from 'schism'\ndefineTest()", /are in 'schism\/test'/],
+  ["export default { compose: 'c.yaml' }", /expected export default defineTest/],
+])('the mistake in the test file %j is named', async (text, message) => {
+  const { schism } = createProject({ 'a.schism.ts': text })
+  expect(await schism('test')).toMatchObject({
+    exitCode: 254,
+    stderr: expect.stringMatching(message),
+  })
+})

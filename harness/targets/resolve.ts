@@ -100,7 +100,10 @@ const findSystem = async (
     const extended = addDefinitions(catalog, at(given), exports)
     return findTestSystem(exports.default, { given, file: at(given) }, extended, variables)
   }
-  if (['actions', 'compose'].some((field) => field in Object(exports.default)))
+  const isMeantAsTest =
+    Object.values(exports).some(isTest) ||
+    ['actions', 'compose'].some((field) => field in Object(exports.default))
+  if (isMeantAsTest)
     throw new UsageError(
       `${at(given)}: expected export default defineTest({…}), with defineTest from 'schism/test'`,
     )

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import { type ComposeSystem, mapPaths } from '../../results/user-system.ts'
-import { UsageError } from '../base/errors.ts'
+import { catchMessages, UsageError } from '../base/errors.ts'
 import type { Test } from '../plugin/test.ts'
 
 /** Test runners would take a file named `*.test.ts` for their own. */
@@ -27,6 +27,18 @@ export const findTestFile = (): string | undefined => {
   if (found.length > 1)
     throw new UsageError(`found the tests ${found.join(', ')}; expected the name of one`)
   return found[0]
+}
+
+/** Returns the end of an error message that names a file which is nearly a test file of the working folder, if there is one. */
+export const suggestTestFile = (): string => {
+  const list = (folder: string) =>
+    catchMessages(() => readdirSync(folder)).length > 0 ? [] : readdirSync(folder)
+  const near = ['.', '..'].flatMap((folder) =>
+    list(folder)
+      .filter((name) => /\.schism\..*[jt]s$/.test(name))
+      .map((name) => join(folder, name)),
+  )
+  return near.length === 0 ? '' : `; did you mean ${JSON.stringify(near[0])}?`
 }
 
 /** The compose system of a test, with paths that lead there from the working folder. */

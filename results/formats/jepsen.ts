@@ -40,9 +40,15 @@ export const eventFieldNames: ReadonlySet<string> = new Set([
 /** The tag of an explicit [key value] pair. */
 const TUPLE = '#jepsen.independent/tuple'
 
+/** What other tools call the value of a completion. Without it, a read would count as having returned null. */
+const RESULT_NAMES = ['result', 'output', 'return', 'response', 'val']
+
 /** Converts a parsed map to an event. @throws FormatError naming the first invalid field */
 export const toEvent = (map: EventFields): RawEvent => {
   const type = parseType(map.type)
+  const other = type === 'ok' && !('value' in map) && RESULT_NAMES.find((name) => name in map)
+  if (other)
+    throw new FormatError(`found "${other}" and no "value": expected the result in "value"`)
   const pair = tupleOf(map.value)
   const key = pair?.[0] ?? (isPresent(map.key) ? keyNames.of(map.key) : undefined)
   const { index, node, servedBy, error = map.exception } = map

@@ -137,6 +137,13 @@ describe('the JSON lines reader rejects, with the location,', () => {
       lines: ['', ' ', ''],
       says: 'h.jsonl: the file is empty: expected a history, one event a line',
     },
+    'a result in a field of another name': {
+      lines: [
+        '{"type":"invoke","process":0,"f":"read"}',
+        '{"type":"ok","process":0,"f":"read","result":1}',
+      ],
+      says: 'h.jsonl:2: found "result" and no "value"',
+    },
     'a file of another kind': {
       lines: ['<html>'],
       says: 'h.jsonl:1: unknown format: found "<html>": expected jsonl (JSON lines: ',

@@ -171,5 +171,9 @@ const formatOf = (head: string, name: string, wanted: FormatName | undefined): H
     .toSorted((a, b) => formatNames.indexOf(a.name) - formatNames.indexOf(b.name))
     .map((format) => `${format.name} (${format.summary})`)
     .join('; ')
+  if (/\.[cm]?[jt]s$/.test(name))
+    throw new FormatError(
+      `${name}: found code, expected a history; "schism test ${name}" runs a test file`,
+    )
   throw new FormatError(`${name}:1: unknown format: found ${excerpt(first)}: expected ${expected}`)
 }

@@ -7,13 +7,13 @@ import { printableLine } from './text.ts'
 
 /** Returns the advice for the known mistakes that explain why a run has no verdict. */
 const adviseOnMistakes = ({ run, verdict, lastingErrors }: ReportInput): readonly string[] => {
-  if (run === undefined || !['unknown', 'error'].includes(verdict.outcome)) return []
+  // The set-up and the clients of a built-in system are schism's own.
+  if (run?.userSystem === undefined || !['unknown', 'error'].includes(verdict.outcome)) return []
   const messages = verdict.reasons.map(({ message }) => message)
   const errors = [...lastingErrors, ...messages.filter((text) => text.includes('never succeeded'))]
   const causes = [
     ...messages.map((message) => findCause(RUN_CAUSES, message)),
-    // The clients of a built-in system are schism's own.
-    ...(run.userSystem ? errors : []).map((error) => findCause(OPERATION_CAUSES, error)),
+    ...errors.map((error) => findCause(OPERATION_CAUSES, error)),
   ]
   return [...new Set(causes.flatMap((cause) => cause?.advice ?? []))]
 }

@@ -28,8 +28,8 @@ export const OPERATION_CAUSES: readonly Cause[] = [
     pattern: status('404|405'),
     isHopeless: true,
     advice:
-      'The service lacks this route or method: compare the call with its routes. --client http needs the fixed routes of ' +
-      'docs/reference/compose.md; to call your own, write a test file (schism init).',
+      'The service lacks this route or method: compare the call with its routes. A test file can call any route, but ' +
+      '--client http only those of docs/reference/compose.md.',
   },
   {
     pattern: status('400|403|415|422'),
@@ -50,7 +50,7 @@ export const RUN_CAUSES: readonly Cause[] = [
   {
     pattern: /executable file not found|exec: .*(no such file|permission denied)|exec format error/,
     advice:
-      'The image cannot run this command. Correct "command" or "entrypoint", or add the program to the image.',
+      'The image cannot run this command. Correct "command", "entrypoint" or "healthcheck", or add the program to the image.',
   },
   {
     pattern: /has no data folder/,
@@ -69,6 +69,20 @@ export const RUN_CAUSES: readonly Cause[] = [
     pattern: /the client program .* (ended with|printed|answered)/s,
     advice:
       'Correct the client program; its output is above. docs/guides/stdio-client.md describes what it must print.',
+  },
+  {
+    pattern: /^\S+ (printed .*: expected |did not answer init |answered init with )/,
+    advice:
+      'Correct the program, as the first line says. docs/reference/maelstrom.md describes its messages.',
+  },
+  {
+    pattern: /is not ready: .*\(exit code \d+.*\) ended/,
+    advice: 'A service has ended while it was starting. Its last lines above say why.',
+  },
+  {
+    pattern: /returned only null or undefined/,
+    advice:
+      'Correct the route or the field in the query. If null is the right answer, let the query return true or false.',
   },
   {
     pattern: /its check threw for/,

@@ -345,7 +345,7 @@ describe('the line "next"', () => {
       'infrastructure',
       'cannot start api: exec: "nod": executable file not found',
     )
-    expect(report(register, reason)).toMatch(
+    expect(report({ ...register, run: { ...register.run, userSystem: 'app.js' } }, reason)).toMatch(
       /^SET-UP ERROR .*^next +The image cannot run this command/ms,
     )
   })

@@ -203,7 +203,10 @@ const describeValid = (findings: ReportInput): string => {
   return (
     `${printableLine(run?.system ?? verdict.input, 120)} ${formatList(kept) || 'was not judged by any checker'} over ` +
     pluralize(measures.operations, 'operation') +
-    (through.length === 0 ? '' : `, with ${formatList(through)}`)
+    (through.length === 0 ? '' : `, with ${formatList(through)}`) +
+    (verdict.notes.some((note) => note.includes(': no invocations: '))
+      ? ', but without invocations, it hardly shows what came first'
+      : '')
   )
 }
 

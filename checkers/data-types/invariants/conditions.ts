@@ -105,11 +105,21 @@ const describe = ({ invoke, completion }: Operation, problem: string): string =>
     ? `at ${formatTime(invoke.time)}, ${problem}; the answer was ${quoteValue(completion!.value)}`
     : `at ${formatTime(invoke.time)}, ${problem}`
 
-/** @param source the query or the action whose answers must meet the condition */
+/** A mistyped route or field gives null, and many conditions accept that. */
+const explainNulls = (name: string, answers: readonly Operation[]): string | undefined =>
+  answers.length > 0 && answers.every(({ completion }) => completion!.value === null)
+    ? `"${name}": its query has returned only null or undefined, as a wrong route or field does; app.get returns the body itself`
+    : undefined
+
+/**
+ * @param source the query or the action whose answers must meet the condition
+ * @param needsContent false if the query itself has judged what it saw, and so may return nothing
+ */
 export const createAlwaysChecker = (
   context: InvariantContext,
   source: string,
   condition: Condition,
+  needsContent = false,
 ): Checker =>
   asInvariant(
     context.name,
@@ -142,7 +152,12 @@ export const createAlwaysChecker = (
         ops: proveFirstWrong(history, context, answers, first.answer),
       }
       const stats = { answers: answers.length, tested: countAnswersAfterAction(answers, actions) }
-      return makeVerdict([anomaly], [undecided], stats, undefined)
+      return makeVerdict(
+        [anomaly],
+        [undecided ?? (needsContent ? explainNulls(name, answers) : undefined)],
+        stats,
+        undefined,
+      )
     }),
   )
 

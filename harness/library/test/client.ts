@@ -38,7 +38,8 @@ export const toJson = (value: unknown): Json =>
 const isMistake = (error: unknown): error is Error =>
   error instanceof ReferenceError ||
   error instanceof BrokenClient ||
-  (error instanceof TypeError && /^app\.\w+ is not a function/.test(error.message))
+  (error instanceof TypeError &&
+    /^app\.\w+(\(\.\.\.\)\.\w+)? is not a function/.test(error.message))
 
 /** Runs a function of the test. `place` names it in errors. */
 const perform = async <T>(place: string, context: CallContext, work: (app: App) => T) => {
@@ -51,8 +52,11 @@ const perform = async <T>(place: string, context: CallContext, work: (app: App) 
       )
     return result instanceof Response ? await call.readResponse(result) : result
   } catch (error) {
-    if (isMistake(error))
-      throw new BrokenClient(`${place}: ${error.message}${describePlaceOf(error)}`)
+    if (isMistake(error)) {
+      const hint =
+        error instanceof TypeError && call.pending > 0 ? '; expected an await before it' : ''
+      throw new BrokenClient(`${place}: ${error.message}${describePlaceOf(error)}${hint}`)
+    }
     // `fetch` says only "fetch failed".
     if (!(error instanceof TypeError)) throw error
     const cause = error.cause === undefined ? '' : `: ${messageOf(error.cause)}`

@@ -116,7 +116,9 @@ const readParameters = (test: TestDefinition): Partial<RunParameters> =>
     Object.entries(PARAMETERS).flatMap(([field, name]) => {
       const given = test[field as keyof typeof PARAMETERS]
       if (given === undefined) return []
-      return [[name, requireValue(field, parseParameter(name, String(given)))]]
+      const isTime = typeof given === 'number' && /^time|Timeout$/.test(field)
+      const place = isTime ? `${field}: ${given} means seconds` : field
+      return [[name, requireValue(place, parseParameter(name, String(given)))]]
     }),
   )
 

@@ -366,3 +366,10 @@ describe('linearizable', () => {
     )
   })
 })
+
+test('a query that returns nothing proves nothing, whatever its check accepts', async () => {
+  const lenient = always(unused, (count) => !(Number(count) > 5))
+  const verdict = await run(lenient, () => ({ act: () => {}, query: () => null }))
+  expect(verdict.outcome).toBe('unknown')
+  expect(verdict.reasons[0]!.message).toContain('only null or undefined')
+})

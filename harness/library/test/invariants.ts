@@ -131,7 +131,12 @@ export const always = <Value, Setup, Client>(
   return {
     ...rest,
     createChecker: (context) =>
-      createAlwaysChecker(context, nameOf(context.name), toCondition(check)),
+      createAlwaysChecker(
+        context,
+        nameOf(context.name),
+        toCondition(check),
+        check !== checkAnswer && typeof source === 'function',
+      ),
   }
 }
 

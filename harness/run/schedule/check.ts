@@ -177,7 +177,7 @@ const checkTimes = (
     if (isBefore(timeLimitS, end))
       throw new UsageError(
         `${where}: ends at ${roundSeconds(end)} s${at === undefined ? ' at the earliest' : ''}: ` +
-          `after the time limit of ${timeLimitS} s (--time-limit)`,
+          `after the time limit of ${timeLimitS} s (--time-limit); "at" and "for" are in seconds`,
       )
     const window = quiet.find(
       (one) => at !== undefined && isBefore(at, one.at + one.for) && isBefore(one.at, end),

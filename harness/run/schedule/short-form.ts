@@ -86,7 +86,9 @@ export const applyShortForm = (
     if (field !== undefined) return [field, parseValue(value)] as const
     const known = Object.keys(example).filter((one) => !PLACE_FIELDS.includes(one))
     const expected = known.length === 0 ? 'no setting' : `NAME=VALUE with ${known.join(' or ')}`
-    throw new UsageError(`${place}: found "${part}", expected ${expected}`)
+    throw new UsageError(
+      `${place}: found "${part}", expected ${expected}${'ms' in example ? ', or a time such as 100ms' : ''}`,
+    )
   })
   const plan: Fault['plan'] = (...draws) => {
     const drawn = Object.entries<Json>(Object(fault.plan(...draws)))

@@ -3,7 +3,9 @@
  * Variables read from schism's environment are recorded, because the command that repeats the run must set them.
  */
 
+import { existsSync } from 'node:fs'
 import { devNull } from 'node:os'
+import { dirname, join } from 'node:path'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { readRegularFile } from '../../../results/regular-file.ts'
 import { describeUnreadable, messageOf, UsageError } from '../../base/errors.ts'
@@ -80,6 +82,11 @@ export const readProjectFile = (path: string, need: Need): string | undefined =>
     return readRegularFile(path, { followsLinks: true, maxBytes: MAX_BYTES }).toString()
   } catch (error) {
     if (need === 'optional' && (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw new UsageError(describeUnreadable(path, error))
+    const other = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml']
+      .map((name) => join(dirname(path), name))
+      .find((file) => /\.ya?ml$/.test(path) && !existsSync(path) && existsSync(file))
+    throw new UsageError(
+      `${describeUnreadable(path, error)}${other ? `; did you mean "${other}"?` : ''}`,
+    )
   }
 }

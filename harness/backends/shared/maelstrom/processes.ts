@@ -162,7 +162,10 @@ class ProcessCluster {
 
   private reportFailure(observation: Observation, message: string): void {
     const { sandboxHint } = this.host
-    const hinted = sandboxHint === undefined ? message : `${message}; ${sandboxHint}`
+    const hinted =
+      sandboxHint === undefined || observation.kind !== 'exit'
+        ? message
+        : `${message}; ${sandboxHint}`
     if (this.observe === undefined) this.failure ??= new EnvironmentError(hinted, 'not-ready')
     else {
       this.observe(observation)
@@ -247,7 +250,8 @@ class ProcessCluster {
         node.fail(`answered ${body.type} with ${answer.type}: expected ${body.type}_ok`)
       // During the run, a timeout means that a restarted node has not recovered. It is not a protocol violation.
       else if (this.observe !== undefined) this.unready.set(name, `${name} ${late}`)
-      else node.fail(`${late} (flush standard output after each line)`)
+      else
+        node.fail(`${late} (flush standard output after each line, and answer with "in_reply_to")`)
       return
     }
     node.isReady = true
