@@ -4,7 +4,7 @@
  * accurate.
  */
 
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { builtinModules } from 'node:module'
 import { basename, dirname, join, normalize } from 'node:path/posix'
 import { describe, expect, test } from 'vitest'
@@ -50,7 +50,8 @@ const sources = allSources.filter(({ path }) => /\.m?tsx?$/.test(path))
 const product = sources.filter(({ path }) => !/\.test\.ts$|\/testing\//.test(path))
 
 const isNode = (from: string): boolean => from.startsWith('node:') || builtinModules.includes(from)
-const isInternal = (from: string): boolean => /\.(tsx?|js)$/.test(from)
+const isInternal = (from: string): boolean =>
+  /\.(tsx?|js)$/.test(from) && existsSync(join(root, from.split('/')[0]!))
 
 /** Imports that each folder may use beyond itself. */
 const house: Readonly<Record<string, readonly string[]>> = {

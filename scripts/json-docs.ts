@@ -204,7 +204,8 @@ export const generateCommandsPage = async (): Promise<string> => {
 }
 
 const COMMANDS_INTRO = [
-  'This page contains the output of `schism --help` and of `schism COMMAND --help`. It explains an option only for the first command that has it.',
+  'This page contains the output of `schism --help` and of `schism COMMAND --help`.',
+  'It explains an option only for the first command that has it.',
   '',
   '- Where a command expects a run, give its ID, the beginning or end of the ID, `latest`, the folder of a run or a finding,',
   '  a finding of a campaign (`F1`), or the name of a [known bug](known-bugs.md).',

@@ -95,7 +95,7 @@ describe('schism exits with 254 and a one-line error when given', () => {
     [
       'a plan that is not there',
       ['test', 'etcd', '--plan', 'none.json'],
-      /none\.json: cannot be read/,
+      /none\.json: no such file/,
     ],
     [
       'a plan and faults',

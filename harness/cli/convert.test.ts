@@ -25,7 +25,7 @@ describe('convert', () => {
   })
 
   test.each([
-    ['no file', ['nowhere.edn', '--to', 'edn'], /nowhere\.edn: cannot be read/],
+    ['no file', ['nowhere.edn', '--to', 'edn'], /nowhere\.edn: no such file/],
     ['no format', [stale], /to/],
     [
       'a place that is none',

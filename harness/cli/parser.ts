@@ -85,8 +85,14 @@ const explainParseError = (
     return '--backend vm: the virtual machine was removed; use --backend lockstep for exact replays'
   const [, name, value = ''] = /Argument: (\S+), Given: "(.*?)", Choices/s.exec(message) ?? []
   const chosen = name && (command?.positional?.[name] ?? Object.fromEntries(options)[name])
-  if (chosen && chosen.type === 'choice')
-    return `${command?.positional?.[name] ? word : `--${name}`} ${value}: unknown${suggestion(value, chosen.choices)}${word === 'init' ? '; for your own application, run "schism init" beside its compose file' : ''}`
+  if (chosen && chosen.type === 'choice') {
+    const place = command?.positional?.[name] ? word : `--${name}`
+    const more =
+      place === 'init'
+        ? '; for your own application, run "schism init" beside its compose file'
+        : ''
+    return `${place} ${value}: unknown${suggestion(value, chosen.choices)}${more}`
+  }
   const [, bare] = /^Not enough arguments following: (\S+)/.exec(message) ?? []
   if (bare !== undefined) return `--${bare}: expected a value`
   const [, , given] = /^Unknown (argument|command)s?: ([^,]+)/.exec(message) ?? []

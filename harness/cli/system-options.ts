@@ -178,7 +178,9 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
     const workload = demand(args.parameters.workload, `--workload and one of ${known}`)
     return { program: args.program!, workload, ...defined({ name, nodeNames: args['node-names'] }) }
   }
-  const clients = `--client and one of ${listPlugInNames('protocols').join(', ')}; to call your own routes, write a test file ("schism init")`
+  const clients =
+    `--client and one of ${listPlugInNames('protocols').join(', ')}; ` +
+    'to call your own routes, write a test file ("schism init")'
   const common = defined({ name, askLeader: args['ask-leader'] })
   if (way === 'hosts')
     return {

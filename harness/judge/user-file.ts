@@ -141,6 +141,12 @@ export const checkDefinition = (
   if (problem !== undefined) throw new UsageError(`${place}: ${problem}`)
 }
 
+const TYPE_NAMES: Readonly<Record<string, string>> = {
+  string: 'text',
+  object: 'an object',
+  function: 'a function',
+}
+
 const checkMembers = (kind: keyof typeof members, path: string, found: unknown): void => {
   if (typeof found !== 'object' || found === null)
     throw new UsageError(`${path}: expected a ${kind} as its default export (export default {…})`)
@@ -148,7 +154,7 @@ const checkMembers = (kind: keyof typeof members, path: string, found: unknown):
   for (const [name, type] of Object.entries(members[kind]))
     if (typeof plugIn[name] !== type || plugIn[name] === null)
       throw new UsageError(
-        `${path}: ${name}: expected ${type === 'string' ? 'text' : `${type === 'object' ? 'an' : 'a'} ${type}`}, found ${kindOf(plugIn[name])}`,
+        `${path}: ${name}: expected ${TYPE_NAMES[type]}, found ${kindOf(plugIn[name])}`,
       )
 }
 

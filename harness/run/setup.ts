@@ -1,7 +1,9 @@
 /** Lets the system create what one run needs, between its start and the first operation. */
 
 import type { RunRecord } from '../../results/run.ts'
+import type { ClusterRequest } from '../backends/cluster.ts'
 import { listServingNodes, type RunningCluster } from '../backends/cluster.ts'
+import { listRequiredAbilities } from '../backends/needs.ts'
 import { hasTemplate } from '../backends/shared/assertions/sdk-records.ts'
 import { EnvironmentError, messageOf, UsageError } from '../base/errors.ts'
 import { readOwnOptions } from '../base/options.ts'
@@ -9,7 +11,9 @@ import { random } from '../base/random.ts'
 import type { Recorder } from '../base/recorder.ts'
 import type { Setup } from '../plugin/client.ts'
 import type { DataType } from '../plugin/data-types.ts'
+import type { Fault } from '../plugin/fault.ts'
 import type { System } from '../plugin/system.ts'
+import type { RunContext } from './context.ts'
 
 /** The part of the context that all clients of a run share. */
 export const describeClientContext = (
@@ -65,3 +69,22 @@ export const setUpSystem = async (
 export const recordSetup = (recorder: Recorder, setup: Setup | undefined): void => {
   if (setup) recorder.recordObservation({ kind: 'setup', definitions: setup.definitions })
 }
+
+/** Describes the cluster that a run needs. */
+export const toClusterRequest = (
+  { run, printLine, signal }: RunContext,
+  system: System,
+  faults: ReadonlyMap<string, Fault>,
+): ClusterRequest => ({
+  runId: run.id,
+  systemName: run.system,
+  system,
+  nodes: run.nodes,
+  options: readOwnOptions(system, run.options),
+  needs: listRequiredAbilities(run.schedule, faults),
+  hasAssertions: run.assertions === 'on',
+  progress: printLine,
+  signal,
+  version: run.systemVersion,
+  ...(run.image === undefined ? {} : { image: run.image }),
+})

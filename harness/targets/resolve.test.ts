@@ -244,7 +244,7 @@ describe('services of a compose file', () => {
       ),
     ]
     expect(await refusal({ compose, services: ['a'], client: 'http' })).toMatch(
-      /^none\.env: cannot be read/,
+      /^none\.env: no such file/,
     )
   })
 

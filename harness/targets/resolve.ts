@@ -119,7 +119,8 @@ const refuseOtherFiles = (given: string, path: string, { systems }: Catalog): vo
   if (systems.has(given)) return
   if (/\.ya?ml$/.test(given))
     throw new UsageError(
-      `${given}: expected a test file that names this file; "schism init" writes one. For a database or a queue, --compose ${given} --client NAME also works`,
+      `${given}: expected a test file that names this file; "schism init" writes one. ` +
+        `For a database or a queue, --compose ${given} --client NAME also works`,
     )
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory())
     throw new UsageError(

@@ -57,7 +57,8 @@ export const markdownReport = (report: ConsoleReport & { readonly run: RunRecord
     Found: `${printableLine(anomaly.type, 60)}: ${printableLine(anomaly.summary, 1000)}`,
     'Broken rule': listRuleTexts(verdict.rules, 'broken')[0],
     Promised: formatPromise(findings),
-    Tested: `${describeSystem(run)}, ${pluralize(run.nodes, 'node')}, workload ${printableLine(run.workload, 60)}, backend ${run.backend}, seed ${run.seed}`,
+    Tested: `${describeSystem(run)}, ${pluralize(run.nodes, 'node')}, workload ${printableLine(run.workload, 60)}`,
+    Run: `backend ${run.backend}, seed ${run.seed}`,
   }
   const page = joinBlocks([
     [`## ${escapeText(headline(findings).sentence)}`],

@@ -109,7 +109,7 @@ describe('a set is invalid when', () => {
 
   test('a read contains an element twice', () => {
     expect(found(judge(...add(0, 1), ...read(1, [1, 1])))).toMatchObject([
-      { type: 'duplicated', ops: [2], elements: [1] },
+      { type: 'duplicated', ops: [0, 2], elements: [1] },
     ])
   })
 

@@ -208,7 +208,7 @@ describe('an invalid configuration', () => {
       { runs: [{ ...run, faults: 'kill', plan: relative(folder, ofRaft) }] },
       'runs.0: plan and faults cannot be combined: choose one',
     ],
-    [{ runs: [{ ...run, plan: 'nowhere.json' }] }, /runs\.0: .*nowhere\.json: cannot be read/],
+    [{ runs: [{ ...run, plan: 'nowhere.json' }] }, /runs\.0: .*nowhere\.json: no such file/],
     [
       { runs: [{ system: 'chain', plan: relative(folder, ofRaft) }] },
       /runs\.0: .*plan\.json: made for the system raft, not for chain/,

@@ -153,7 +153,7 @@ describe('variables', () => {
     expect(resolveImage(read(['a.yml'], {}, ['one.env', 'two.env']), 'kv')).toEqual({
       reference: '1-12-none',
     })
-    expect(() => read(['a.yml'], {}, ['three.env'])).toThrow(/three\.env: cannot be read/)
+    expect(() => read(['a.yml'], {}, ['three.env'])).toThrow(/three\.env: no such file/)
   })
 
   test('include COMPOSE_PROJECT_NAME, which overrides the project name', () => {

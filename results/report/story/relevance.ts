@@ -57,7 +57,7 @@ const findPlacesInBursts = (steps: readonly Step[]): ReadonlyMap<Step, number> =
   return places
 }
 
-/** Finds the request with which each call begins, and the wrong answer. If several clients call at once, the words of the input tell which it is. */
+/** Finds the request with which each call begins, and the wrong answer. The words of its input tell concurrent calls apart. */
 const findCallStarts = (steps: readonly Step[], { calls }: Focus): ReadonlyMap<Step, number> => {
   const requests = steps.filter(({ from, to }) => to !== undefined && isClient(from))
   const starts = new Map<Step, number>()

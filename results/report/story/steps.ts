@@ -38,7 +38,10 @@ const toStep = (line: MessageLine): Step => ({
 /** Whether `readSteps` reads every line of a log. */
 export const isReadWhole = (pieces: readonly MessagePiece[]): boolean => pieces.length <= MAX_PIECES
 
-/** Parses the lines of the span. O(bytes of the pieces that overlap it). @param terms what a line in the middle of a long span must mention */
+/**
+ * Parses the lines of the span. O(bytes of the pieces that overlap it).
+ * @param terms what a line in the middle of a long span must mention
+ */
 export const readSteps = (
   pieces: readonly MessagePiece[],
   [from, to]: Span,

@@ -7,7 +7,7 @@ const WORD = /\w+(?:[-.]\w+)*/g
 /** A longer result is a read of everything, whose other elements do not matter. */
 const MAX_RESULT_VALUES = 6
 const MAX_TERMS = 24
-const NUMBER_WEIGHT = 0.3
+const AMBIGUOUS_WEIGHT = 0.3
 
 /** Returns the words and numbers in a value. */
 export const listValues = (value: unknown): readonly string[] => {
@@ -29,9 +29,14 @@ export const listTerms = (
     .filter(({ completion }) => elements.length === 0 || !Array.isArray(completion?.value))
     .map(({ completion }) => listValues(completion?.value))
     .filter(({ length }) => length <= MAX_RESULT_VALUES)
-  // A number has many meanings, unless it is long and a client has chosen it.
-  const weigh = (term: string): number =>
-    !/^[\d.]+$/.test(term) || (term.length > 2 && inputs.includes(term)) ? 1 : NUMBER_WEIGHT
+  const names = listValues([elements[0], operations.map(({ invoke }) => invoke.key)])
+  // A number has many meanings, unless it is long and a client has chosen it. So has a plain word such as `append`.
+  const weigh = (term: string): number => {
+    const isDistinct = /^[\d.]+$/.test(term)
+      ? term.length > 2 && inputs.includes(term)
+      : /\d/.test(term) || names.includes(term)
+    return isDistinct ? 1 : AMBIGUOUS_WEIGHT
+  }
   // Shorter words are the verbs of transactions, such as `r` and `w`.
   const terms = new Set([...inputs, ...results.flat()].filter((term) => /\d|\w{3}/.test(term)))
   return new Map([...terms].slice(0, MAX_TERMS).map((term) => [term, weigh(term)]))

@@ -11,11 +11,10 @@ import { formatMessageLine } from '../../shared/message-log.ts'
 import type { EventFields } from '../protocol.ts'
 import type { Supervisor } from '../supervisor.ts'
 import { maskBytes, maskPackets } from './masking.ts'
+import type { Packet } from './packet.ts'
 import { formatPcap } from './pcap.ts'
 import { toReadable } from './readable.ts'
 
-/** `at` is the time at which it has arrived or was given up, in ns. */
-export type Packet = EventFields<'packet'> & { readonly at: number }
 type DiskCall = EventFields<'disk_call'> & { readonly at: number }
 
 /** The capture ends at this size, so that a long run cannot fill schism's memory. */

@@ -1,6 +1,6 @@
 /** HTTP/1, as in `POST /orders idempotency-key: 7 {"amount":5}` and `201 Created {"id":1}`. */
 import { HTTPParser } from 'http-parser-js'
-import type { Protocol } from './protocols.ts'
+import type { Protocol } from './packet.ts'
 import { toReadable } from './readable.ts'
 
 /** Headers that libraries add, and that say nothing about the application. */

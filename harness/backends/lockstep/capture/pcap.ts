@@ -1,10 +1,10 @@
 /**
- * Writes packets in the format of tcpdump and Wireshark: https://www.ietf.org/archive/id/draft-ietf-opsawg-pcap-04.html. The supervisor sees
- * only what the programs send, so the headers of IP, TCP and UDP are made up here. They have no checksums.
+ * Writes packets in the format of tcpdump and Wireshark: https://www.ietf.org/archive/id/draft-ietf-opsawg-pcap-04.html.
+ * The supervisor sees only what the programs send, so the headers of IP, TCP and UDP are made up here, without checksums.
  */
 import { addressOf } from '../servers/jail.ts'
 import { START } from '../servers/log.ts'
-import type { Packet } from './capture.ts'
+import type { Packet } from './packet.ts'
 
 const MAGIC_FOR_NANOSECONDS = 0xa1b23c4d
 const LINKTYPE_RAW = 101

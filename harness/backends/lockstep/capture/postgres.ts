@@ -4,7 +4,7 @@
  */
 import type { BackendMessage } from 'pg-protocol/dist/messages.js'
 import { Parser } from 'pg-protocol/dist/parser.js'
-import type { Protocol } from './protocols.ts'
+import type { Protocol } from './packet.ts'
 import { shorten, toReadable } from './readable.ts'
 
 const MAJOR_VERSION = 3

@@ -1,19 +1,10 @@
 /** Turns the packets of a run into text. The first bytes of a connection show its protocol. */
-import type { Packet } from './capture.ts'
+
 import { http } from './http.ts'
+import type { Packet, Protocol } from './packet.ts'
 import { postgres } from './postgres.ts'
 import { toReadable } from './readable.ts'
 import { redis } from './redis.ts'
-
-/** Reads the next bytes of one direction. It passes on what they complete, and throws if they do not fit the protocol. */
-type Reader = (bytes: Buffer) => void
-
-export interface Protocol {
-  /** Whether a connection with these first bytes from its opener speaks the protocol. */
-  matches(first: Buffer): boolean
-  /** Returns the readers of one connection. @param say gets each message, or each part of one */
-  open(say: (text: string) => void): { readonly request: Reader; readonly answer: Reader }
-}
 
 /** The characters of one packet's text, and of all texts. A few bytes can stand for a long prepared statement. */
 const MAX_TEXT = { packet: 2000, all: 1e8 }

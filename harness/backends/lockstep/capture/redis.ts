@@ -1,6 +1,6 @@
 /** The protocol of Redis and Valkey (RESP), as in `SET price:1 20` and `OK`. */
 import { Decoder, RESP_TYPES } from 'ioredis/built/resp/decoder.js'
-import type { Protocol } from './protocols.ts'
+import type { Protocol } from './packet.ts'
 import { shorten, toReadable } from './readable.ts'
 
 const MAX_VALUE = 200

@@ -10,7 +10,9 @@ import { Arrow, CLIENTS, Heads } from './sequence.tsx'
 export const StoryDiagram = ({ story }: { readonly story: Story }) => {
   const { rows, terms, comparison } = story
   const ends = rows.flatMap(({ from, to }) => [from, to ?? from]).filter((name) => name !== '')
-  const columns = [...new Set([...ends.filter((name) => name === CLIENTS), ...ends])]
+  // Services stand in the order in which they take part, and numbered nodes in their own.
+  const nodes = ends.every((name) => name === CLIENTS || /\d$/.test(name)) ? ends.toSorted() : ends
+  const columns = [...new Set([...ends.filter((name) => name === CLIENTS), ...nodes])]
   return (
     <section class="story">
       <h2>{describeStory(story)}</h2>

@@ -59,9 +59,12 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
             <CycleGraph graph={drawn.graph} view={view} />
           )}
           <figcaption>
-            <p>
-              <strong>{`${drawn.title}:`}</strong> <bdi>{drawn.summary}</bdi>
-            </p>
+            {/* The graph of a cycle already has the reason for each edge. */}
+            {drawn.graph === undefined ? (
+              <p>
+                <strong>{`${drawn.title}:`}</strong> <bdi>{drawn.summary}</bdi>
+              </p>
+            ) : null}
             <ProofContext {...drawn.context} />
             {others.length === 0 ? null : (
               <p>
