@@ -109,7 +109,7 @@ describe('a matrix with one case of each outcome', () => {
     const filesOf = ({ run }: CaseRecord) => readdirSync(join(folder, 'all', run!)).toSorted()
     const small = ['executed.json', 'run.json', 'summary.txt', 'verdict.json']
     expect(filesOf(cases[0]!)).toEqual(small)
-    const whole = [...small, 'history.jsonl', 'logs', 'report.html']
+    const whole = [...small, 'history.jsonl', 'logs', 'report.html', 'report.md']
     expect(filesOf(cases[1]!)).toEqual(whole.toSorted())
   })
 

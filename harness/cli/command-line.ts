@@ -12,7 +12,8 @@ import {
   VALID,
 } from '../../results/outcome.ts'
 import { classifyError } from '../base/classify-error.ts'
-import { Interrupted, UsageErrors } from '../base/errors.ts'
+import { Interrupted } from '../base/errors.ts'
+import { UsageErrors } from '../base/input-errors.ts'
 import { addPasswordsIn, addSecretVariables } from '../base/secrets.ts'
 import { chooseForceColor } from './colours.ts'
 import { COMPLETION_FLAG } from './command.ts'

@@ -15,7 +15,8 @@ import type { Reason } from '../../results/outcome.ts'
 import { isMissingOrEmpty } from '../../results/regular-file.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
-import { describeUnreadable, UsageError } from '../base/errors.ts'
+import { UsageError } from '../base/errors.ts'
+import { describeUnreadable } from '../base/input-errors.ts'
 
 /**
  * A run or history file to check, with the settings of the check. Without `choice`, a run is checked by its workload's

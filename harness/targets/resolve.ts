@@ -122,7 +122,7 @@ const refuseOtherFiles = (given: string, path: string, { systems }: Catalog): vo
       `${given}: expected a test file that names this file; "schism init" writes one. ` +
         `For a database or a queue, --compose ${given} --client NAME also works`,
     )
-  if (statSync(path, { throwIfNoEntry: false })?.isDirectory())
+  if (existsSync(path) && statSync(path).isDirectory())
     throw new UsageError(
       `${given}: found a folder; expected a test file, such as ${join(given, 'app.schism.js')}`,
     )

@@ -141,6 +141,7 @@ describe('the JSON lines reader rejects, with the location,', () => {
       lines: [
         '{"type":"invoke","process":0,"f":"read"}',
         '{"type":"ok","process":0,"f":"read","result":1}',
+        '',
       ],
       says: 'h.jsonl:2: found "result" and no "value"',
     },

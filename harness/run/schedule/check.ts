@@ -4,7 +4,8 @@
  */
 import type { z } from 'zod'
 import type { PlannedEpisode, QuietWindow, Schedule, Trigger } from '../../../results/schedule.ts'
-import { checkAll, UsageError, UsageErrors } from '../../base/errors.ts'
+import { UsageError } from '../../base/errors.ts'
+import { checkAll, UsageErrors } from '../../base/input-errors.ts'
 import { findPatternProblem } from '../../base/patterns.ts'
 import { suggestion } from '../../base/suggestion.ts'
 import type { Fault } from '../../plugin/fault.ts'

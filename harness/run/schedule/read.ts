@@ -11,7 +11,8 @@ import {
   schedule,
   toReplaySchedule,
 } from '../../../results/schedule.ts'
-import { describeUnreadable, messageOf, UsageError, UsageErrors } from '../../base/errors.ts'
+import { messageOf, UsageError } from '../../base/errors.ts'
+import { describeUnreadable, UsageErrors } from '../../base/input-errors.ts'
 import { checkSchedule, formatFirstIssue, formatIssues, type ScheduleContext } from './check.ts'
 
 /** Reads a schedule for a system. @throws UsageError naming the file, the field, what was found and what was expected */
