@@ -16,7 +16,7 @@ test('the diagram of 100,000 messages begins at the proof, and can be searched a
   expect(messages.length).toBeGreaterThan(3)
   const html = await htmlReport({ ...(await recordedRun('redis-sentinel-set')), messages })
   const { page, complaints } = await open(html)
-  const rows = () => page.locator('.message .log-text').allTextContents()
+  const rows = () => page.locator('.messages .message .log-text').allTextContents()
   const heartbeats = async () => (await rows()).filter((row) => row.includes('heartbeat')).length
 
   await expect.poll(rows).toHaveLength(200)
@@ -29,7 +29,7 @@ test('the diagram of 100,000 messages begins at the proof, and can be searched a
 
   await page.getByLabel('Messages with').fill('r1 -copy -heartbeat')
   await expect.poll(rows).toEqual(['r1 → r3 (lost: partition) vote {"for":"<b>me</b>"}'])
-  await page.click('.message.lost button')
+  await page.click('.messages .message.lost button')
   await page.getByLabel('Messages with').fill('copy')
   await expect.poll(async () => (await rows())[0]).toMatch(/"n":8950\d/)
   expect(complaints).toEqual([])
