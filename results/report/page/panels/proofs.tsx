@@ -18,9 +18,16 @@ export const Proofs = ({ data: { page }, view }: PanelProps) => {
       ) : (
         <article class="proof">
           <h3>{first!.title}</h3>
-          {first!.graph === undefined ? null : <p><bdi>{first!.summary}</bdi></p>}
+          {first!.graph === undefined ? null : (
+            <p>
+              <bdi>{first!.summary}</bdi>
+            </p>
+          )}
           {first!.graph === undefined ? null : <DrawingWithLegend proof={first!} view={view} />}
-          <ProofDetails proof={first!.drawing ? { ...first!, graph: undefined } : first!} view={view} />
+          <ProofDetails
+            proof={first!.drawing ? { ...first!, graph: undefined } : first!}
+            view={view}
+          />
         </article>
       )}
       {others.map((proof, at) => (
