@@ -98,7 +98,9 @@ test('it marks the first row that the passing run lacks', () => {
 
 test('it chooses a log line by its value, whatever its words and however many others there are', () => {
   const lines = Array.from({ length: 1000 }, (_, number) => ({
-    ...{ node: 'worker', number, at: 1e9 + number * 2e6 },
+    node: 'worker',
+    number,
+    at: 1e9 + number * 2e6,
     text: number === 700 ? 'skipping order-7' : `leader discards error order-${1000 + number}`,
   }))
   const { rows } = tell({ logs: [{ node: 'worker', total: 1000, unreadBytes: 0, lines }] })!

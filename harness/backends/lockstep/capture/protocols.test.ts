@@ -10,7 +10,11 @@ import { describePackets } from './protocols.ts'
 type Part = readonly [way: '>' | '<', bytes: string | Buffer]
 
 const toPacket = ([way, bytes]: Part): Packet => ({
-  ...{ connection: 1, isFromOpener: way === '>', loss: '', sentAt: 0, at: 1_500_000_000 },
+  connection: 1,
+  isFromOpener: way === '>',
+  loss: '',
+  sentAt: 0,
+  at: 1_500_000_000,
   ...(way === '>'
     ? { from: 0, fromPort: 40_000, to: 1, toPort: 80 }
     : { from: 1, fromPort: 80, to: 0, toPort: 40_000 }),
