@@ -10,7 +10,7 @@ import type { RunningCluster } from '../../cluster.ts'
 import { formatMessageLine } from '../../shared/message-log.ts'
 import type { EventFields } from '../protocol.ts'
 import type { Supervisor } from '../supervisor.ts'
-import { maskBytes, maskPackets } from './masking.ts'
+import { maskBytes } from './masking.ts'
 import type { Packet } from './packet.ts'
 import { formatPcap } from './pcap.ts'
 import { toReadable } from './readable.ts'
@@ -69,14 +69,14 @@ export class Capture {
 
   private async save(folder: string, names: readonly string[]): Promise<void> {
     await mkdir(folder, { recursive: true })
-    const { describePackets } = await import('./protocols.ts')
-    const packets = maskPackets(this.packets)
+    const { readPackets } = await import('./protocols.ts')
+    const { packets, described } = readPackets(this.packets)
     const path = join(folder, MESSAGE_LOG)
     // schism routes the messages of a Maelstrom program itself, and has already logged them.
     const routed = existsSync(path) ? (await readFile(path, 'utf8')).split(/(?<=\n)/) : []
     const lines = [
       ...routed,
-      ...describePackets(packets).map(({ packet, text }) => formatPacket(packet, text, names)),
+      ...described.map(({ packet, text }) => formatPacket(packet, text, names)),
       ...this.diskCalls.map((call) =>
         formatMessageLine(call.at, `${names[call.node]} : disk ${describeDiskCall(call)}`),
       ),

@@ -41,8 +41,34 @@ export const maskBytes = (bytes: Buffer): Buffer => {
   return masked === text ? bytes : Buffer.from(masked, 'latin1')
 }
 
-/** Masks each direction of a connection as a whole, because a secret may lie across two packets. */
-export const maskPackets = (packets: readonly Packet[]): readonly Packet[] => {
+/** A shorter value would also occur by chance, as in the length of a message. */
+const MIN_SECRET = 6
+
+/** O(bytes), however many secrets there are. @param secrets in latin1 */
+const createMasker = (secrets: readonly string[]): ((bytes: Buffer) => Buffer) => {
+  const byStart = new Map<string, string[]>()
+  for (const secret of secrets.filter(({ length }) => length >= MIN_SECRET)) {
+    const start = secret.slice(0, MIN_SECRET)
+    byStart.set(start, [secret, ...(byStart.get(start) ?? [])])
+  }
+  return (bytes) => {
+    const text = bytes.toString('latin1')
+    for (let at = 0; at < text.length; at++)
+      for (const secret of byStart.get(text.slice(at, at + MIN_SECRET)) ?? [])
+        if (text.startsWith(secret, at)) bytes.fill('*', at, at + secret.length)
+    return bytes
+  }
+}
+
+/**
+ * Masks each direction of a connection as a whole, because a secret may lie across two packets.
+ * @param secrets the values to mask, in latin1; without them, it looks in the usual places
+ */
+export const maskPackets = (
+  packets: readonly Packet[],
+  secrets?: readonly string[],
+): readonly Packet[] => {
+  const mask = secrets === undefined ? maskBytes : createMasker(secrets)
   const streams = new Map<string | number, number[]>()
   for (const [nth, { connection, isFromOpener }] of packets.entries()) {
     const name = connection === 0 ? nth : `${connection} ${isFromOpener}`
@@ -51,7 +77,7 @@ export const maskPackets = (packets: readonly Packet[]): readonly Packet[] => {
   }
   const masked = [...packets]
   for (const places of streams.values()) {
-    const whole = maskBytes(Buffer.concat(places.map((nth) => packets[nth]!.bytes)))
+    const whole = mask(Buffer.concat(places.map((nth) => packets[nth]!.bytes)))
     let end = 0
     for (const nth of places) {
       const start = end

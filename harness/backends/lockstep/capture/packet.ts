@@ -10,6 +10,13 @@ type Reader = (bytes: Buffer) => void
 export interface Protocol {
   /** Whether a connection with these first bytes from its opener speaks the protocol. */
   matches(first: Buffer): boolean
-  /** Returns the readers of one connection. @param say gets each message, or each part of one */
-  open(say: (text: string) => void): { readonly request: Reader; readonly answer: Reader }
+  /**
+   * Returns the readers of one connection.
+   * @param say gets each message, or each part of one
+   * @param hide gets each value that only the protocol shows to be secret, such as that of a column `password`
+   */
+  open(
+    say: (text: string) => void,
+    hide: (secret: Buffer) => void,
+  ): { readonly request: Reader; readonly answer: Reader }
 }

@@ -14,6 +14,8 @@ const MAX_VALUE = 200
 /** A connection with a longer message is shown as strings from there on. */
 const MAX_MESSAGE = 2 ** 20
 
+const SECRET_COLUMN = /password|secret/i
+
 const readStrings = (body: Buffer, count: number): readonly string[] =>
   body.toString().split('\0', count)
 
@@ -25,7 +27,7 @@ const describeValue = (bytes: Buffer): string => {
 }
 
 /** Reads the parameters of a Bind message. They follow the names of the portal and of the statement, and a list of formats. */
-const readParameters = (body: Buffer): readonly string[] => {
+const readParameters = (body: Buffer): readonly (Buffer | null)[] => {
   let at = body.indexOf(0, body.indexOf(0) + 1) + 1
   at += 2 + 2 * body.readUInt16BE(at)
   const count = body.readUInt16BE(at)
@@ -33,8 +35,23 @@ const readParameters = (body: Buffer): readonly string[] => {
   return Array.from({ length: count }, () => {
     const length = body.readInt32BE(at)
     at += 4 + Math.max(0, length)
-    return length < 0 ? 'NULL' : describeValue(body.subarray(at - length, at))
+    return length < 0 ? null : body.subarray(at - length, at)
   })
+}
+
+/** Finds the column of each parameter in `column = $1` and in `INSERT INTO t (column) VALUES ($1)`, by the parameter's index. */
+const findParameterColumns = (sql: string): readonly (string | undefined)[] => {
+  const columns: string[] = []
+  for (const [, column, number] of sql.matchAll(/\b(\w+)"? ?= ?\$(\d{1,4})/g))
+    columns[Number(number) - 1] = column!
+  const [, list = '', rows = ''] = /\(([^()]*)\) ?VALUES ?(.*)/i.exec(sql) ?? []
+  const names = list.split(',')
+  for (const row of rows.split(/\) ?, ?\(/))
+    for (const [at, value] of row.split(',', names.length).entries()) {
+      const [, number] = /\$(\d{1,4})/.exec(value) ?? []
+      if (number !== undefined) columns[Number(number) - 1] = names[at]!
+    }
+  return columns
 }
 
 const toLine = (sql = ''): string => sql.replaceAll(/\s+/g, ' ').trim()
@@ -48,7 +65,10 @@ class Session {
   private hasStarted = false
   private awaitsEncryption = false
 
-  constructor(private readonly say: (text: string) => void) {}
+  constructor(
+    private readonly say: (text: string) => void,
+    private readonly hide: (secret: Buffer) => void,
+  ) {}
 
   readonly request = (bytes: Buffer): void => {
     this.open = Buffer.concat([this.open, bytes])
@@ -79,8 +99,12 @@ class Session {
     else if (type === 'P') this.statements.set(first, toLine(second))
     else if (type === 'X') this.say('disconnects')
     else if (type === 'B') {
-      const parameters = readParameters(body)
-      this.say(this.statements.get(second) ?? second)
+      const sql = this.statements.get(second) ?? second
+      const columns = SECRET_COLUMN.test(sql) ? findParameterColumns(sql) : []
+      const parameters = readParameters(body).map((value, at) =>
+        this.describeCell(value, columns[at]),
+      )
+      this.say(sql)
       if (parameters.length > 0) this.say(`[${parameters.join(', ')}]`)
     }
   }
@@ -98,10 +122,16 @@ class Session {
     else if (name === 'notification') this.say(`NOTIFY ${channel} ${payload}`)
   }
 
+  private describeCell(value: Buffer | null, column = ''): string {
+    if (value === null) return 'NULL'
+    if (!SECRET_COLUMN.test(column)) return describeValue(value)
+    this.hide(value)
+    return '***'
+  }
+
   private describeRow(values: readonly (string | null)[]): string {
     const cells = values.map((value, at) => {
-      const isSecret = /password|secret/i.test(this.columns[at] ?? '')
-      const text = value === null ? 'NULL' : isSecret ? '***' : describeValue(Buffer.from(value))
+      const text = this.describeCell(value === null ? null : Buffer.from(value), this.columns[at])
       return this.columns[at] === undefined ? text : `${this.columns[at]}: ${text}`
     })
     return `{${cells.join(', ')}}`
@@ -113,5 +143,5 @@ export const postgres: Protocol = {
     first.length >= 8 &&
     first.readUInt32BE() === first.length &&
     [MAJOR_VERSION, SPECIAL_REQUEST].includes(first.readUInt16BE(4)),
-  open: (say) => new Session(say),
+  open: (say, hide) => new Session(say, hide),
 }

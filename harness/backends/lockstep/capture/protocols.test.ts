@@ -5,7 +5,7 @@ import { addSecret } from '../../../base/secrets.ts'
 import { maskBytes, maskPackets } from './masking.ts'
 import type { Packet } from './packet.ts'
 import { formatPcap } from './pcap.ts'
-import { describePackets } from './protocols.ts'
+import { readPackets } from './protocols.ts'
 
 type Part = readonly [way: '>' | '<', bytes: string | Buffer]
 
@@ -22,12 +22,17 @@ const toPacket = ([way, bytes]: Part): Packet => ({
 })
 
 const read = (...parts: readonly Part[]): readonly string[] =>
-  describePackets(maskPackets(parts.map(toPacket))).map(({ text }) => text)
+  readPackets(parts.map(toPacket)).described.map(({ text }) => text)
 
 const fromServer = (type: string, ...body: readonly (string | readonly number[])[]): Buffer => {
   const bytes = Buffer.concat(body.map((part) => Buffer.from(part as string)))
   return Buffer.concat([Buffer.from(type), Buffer.from([0, 0, 0, bytes.length + 4]), bytes])
 }
+
+const bindTo = (text: string): readonly Part[] => [
+  ['>', serialize.parse({ text })],
+  ['>', serialize.bind({ values: ['user-1', 'hunter-22'] })],
+]
 
 const postgres: readonly Part[] = [
   ['>', serialize.requestSsl()],
@@ -137,6 +142,24 @@ test.each<[string, string | Buffer]>([
   const masked = Buffer.concat(maskPackets(bytewise).map(({ bytes }) => bytes))
   expect(masked.toString()).not.toContain('hunter')
   expect(masked).toHaveLength(text.length)
+})
+
+test.each<[string, readonly Part[]]>([
+  ['an insert', bindTo('INSERT INTO users (name, "password_hash") VALUES ($1, $2)')],
+  ['a comparison', bindTo('SELECT 1 FROM users WHERE name = $1 AND u."password" = $2')],
+  [
+    'a row',
+    [
+      ['<', fromServer('T', [0, 1], 'secret\0', Array(18).fill(0))],
+      ['<', fromServer('D', [0, 1, 0, 0, 0, 9], 'hunter-22')],
+    ],
+  ],
+])('the value of a secret column in %s is masked in all packets', (_, parts) => {
+  const elsewhere = { ...toPacket(['>', 'echo hunter-22 for user-1']), connection: 2 }
+  const captured = [...postgres.slice(0, 3), ...parts].map(toPacket)
+  const { packets, described } = readPackets([elsewhere, ...captured])
+  expect(formatPcap(packets).toString()).not.toContain('hunter')
+  expect(described[0]!.text).toBe('echo ********* for user-1')
 })
 
 test('masking leaves the next message alone', () => {

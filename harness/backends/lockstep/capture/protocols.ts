@@ -1,6 +1,7 @@
 /** Turns the packets of a run into text. The first bytes of a connection show its protocol. */
 
 import { http } from './http.ts'
+import { maskPackets } from './masking.ts'
 import type { Packet, Protocol } from './packet.ts'
 import { postgres } from './postgres.ts'
 import { toReadable } from './readable.ts'
@@ -17,14 +18,17 @@ const isTls = (bytes: Buffer): boolean =>
 const describeUnknown = (bytes: Buffer): string =>
   isTls(bytes) ? `${bytes.length} encrypted bytes` : toReadable(bytes)
 
-const openConnection = (first: Packet): ((packet: Packet) => string) => {
+const openConnection = (
+  first: Packet,
+  hide: (secret: Buffer) => void,
+): ((packet: Packet) => string) => {
   const said: string[] = []
   const protocol = PROTOCOLS.find((one) => first.isFromOpener && one.matches(first.bytes))
   let room = 0
   let readers = protocol?.open((text) => {
     if (room > 0) said.push(text.slice(0, room))
     room -= text.length + 1
-  })
+  }, hide)
   return ({ bytes, isFromOpener }) => {
     if (readers === undefined) return describeUnknown(bytes)
     room = MAX_TEXT.packet
@@ -39,16 +43,20 @@ const openConnection = (first: Packet): ((packet: Packet) => string) => {
   }
 }
 
-/** Describes each packet that completes a message. A packet without bytes is a reset. */
-export const describePackets = (
+/**
+ * Describes each packet that completes a message. A packet without bytes is a reset.
+ * @param hide gets each value that its protocol shows to be secret
+ */
+const describePackets = (
   packets: readonly Packet[],
+  hide: (secret: Buffer) => void = () => {},
 ): readonly { readonly packet: Packet; readonly text: string }[] => {
   const connections = new Map<number, (packet: Packet) => string>()
   const describe = (packet: Packet): string => {
     const { connection, bytes } = packet
     if (connection === 0) return `UDP ${toReadable(bytes)}`
     if (bytes.length === 0) return 'resets the connection'
-    if (!connections.has(connection)) connections.set(connection, openConnection(packet))
+    if (!connections.has(connection)) connections.set(connection, openConnection(packet, hide))
     return connections.get(connection)!(packet)
   }
   let room = MAX_TEXT.all
@@ -57,4 +65,14 @@ export const describePackets = (
     room -= text.length
     return text === '' ? [] : { packet, text }
   })
+}
+
+/** Masks and describes packets. If a protocol shows a secret, a second pass also masks it wherever else it travels. */
+export const readPackets = (captured: readonly Packet[]) => {
+  const secrets = new Set<string>()
+  const packets = maskPackets(captured)
+  const described = describePackets(packets, (secret) => secrets.add(secret.toString('latin1')))
+  if (secrets.size === 0) return { packets, described }
+  const masked = maskPackets(packets, [...secrets])
+  return { packets: masked, described: describePackets(masked) }
 }
