@@ -53,6 +53,18 @@ test('the correct shop passes the same faults, replays byte for byte, and can be
   expect(readLatestHistory() === history).toBe(true)
 })
 
+test('an error in an action names its line in the test file', async () => {
+  const lines = [
+    "import { defineTest } from 'schism/test'",
+    "export default defineTest({ compose: 'compose.yaml', actions: {",
+    "  typo: (app) => app.gett('/accounts'),",
+    '} })',
+  ]
+  writeFileSync(join(folder, 'typo.js'), lines.join('\n'))
+  const { all } = await schism('none', `test ./typo.js ${SHORT} --faults none`)
+  expect(all.replaceAll(/\s+/g, ' ')).toContain('is not a function (at typo.js:3:')
+})
+
 /** Does what Antithesis' SDKs do: it loads their library, draws a number, and reports a failed assertion. */
 const SDK_COMMAND = `#!/usr/bin/env python3
 import ctypes, json

@@ -23,7 +23,7 @@ test("what a client prints goes to the clients' log, and does not disturb the ca
   const methods = { exec: async () => '', argv: async () => [] }
   const { rpc, log } = new GuestClients(
     lockstep,
-    { code: program, drivers: [], sandbox: undefined },
+    { code: program, resolvePlaces: String, drivers: [], sandbox: undefined },
     { nodes: [], helpers: [] },
     methods,
   )

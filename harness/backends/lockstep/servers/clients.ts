@@ -4,16 +4,17 @@ import { basename, dirname } from 'node:path'
 import { defined } from '../../../../results/defined.ts'
 import { computeDigest } from '../../../base/digest.ts'
 import { BrokenClient } from '../../../base/errors.ts'
+import { GUEST_PROGRAM } from '../../../base/source-places.ts'
 import type { Clients, OpenClient, Session, SetupRequest } from '../../../plugin/client.ts'
 import type { DataType } from '../../../plugin/data-types.ts'
 import type { Lockstep } from '../environment.ts'
 import { FIXED_VARIABLES, listHostFolders, type ProgramSandbox } from '../program-sandbox.ts'
 import type { ClientNews, GuestMethods, HostMethods, Layout } from './guest.ts'
+import type { GuestProgram } from './guest-bundle.ts'
 import { NodeLog } from './log.ts'
 import { Rpc } from './rpc.ts'
 import { MESSAGE_PREFIX } from './rpc-encoding.ts'
 
-const PROGRAM = '/schism/clients.mjs'
 const QUOTED_LINES = 12
 const NODE_FLAGS = [
   // Without helper threads, Node makes fewer system calls, each of which costs a stop.
@@ -29,9 +30,7 @@ const isReadable = (line: string): boolean => line.length < 500 && !/^[\s^]*$/.t
 /** Where `installNpmPackages` looks when the clients call it. */
 const DRIVERS = `${FIXED_VARIABLES.HOME}/.cache/schism/npm`
 
-export interface ClientProgram {
-  /** The bundle of the system's clients. */
-  readonly code: string
+export interface ClientProgram extends GuestProgram {
   /** The folders in which the system's drivers are installed. */
   readonly drivers: readonly string[]
   /** What the clients see of the user's project, if they are the user's own. */
@@ -63,8 +62,8 @@ export class GuestClients {
   ) {
     const node = layout.nodes.length + layout.helpers.length
     supervisor.changeFiles(`clients ${digestCode(program.code)}`, () => {
-      mkdirSync(supervisor.toHostPath(dirname(PROGRAM)), { recursive: true })
-      writeFileSync(supervisor.toHostPath(PROGRAM), program.code)
+      mkdirSync(supervisor.toHostPath(dirname(GUEST_PROGRAM)), { recursive: true })
+      writeFileSync(supervisor.toHostPath(GUEST_PROGRAM), program.code)
     })
     const { mounts = [], env = FIXED_VARIABLES, folder = '/' } = program.sandbox ?? {}
     for (const driver of program.drivers) supervisor.bind(driver, `${DRIVERS}/${basename(driver)}`)
@@ -73,7 +72,7 @@ export class GuestClients {
     for (const [target, source] of sources) supervisor.bind(source, target)
     supervisor.createJail(node, 'clients')
     this.log = new NodeLog(clock)
-    const argv = [process.execPath, ...NODE_FLAGS, PROGRAM, JSON.stringify(layout)]
+    const argv = [process.execPath, ...NODE_FLAGS, GUEST_PROGRAM, JSON.stringify(layout)]
     const tree = supervisor.startTree(
       { node, argv, env, folder },
       {
@@ -86,7 +85,11 @@ export class GuestClients {
       },
     )
     const news: HostMethods['news'] = (latest) => void this.news.set(latest.client, latest)
-    this.rpc = new Rpc({ ...methods, news }, (line) => tree.write(Buffer.from(line)))
+    this.rpc = new Rpc(
+      { ...methods, news },
+      (line) => tree.write(Buffer.from(line)),
+      program.resolvePlaces,
+    )
   }
 
   /** Returns stand-ins for the clients of a system. */

@@ -48,14 +48,14 @@ export const lockstepServerEnvironment = async (
   )
   const prepare = async (request: ClusterRequest): Promise<void> => {
     const main = join(import.meta.dirname, `guest${extname(import.meta.filename)}`)
-    const code = await bundleSystem(main, source, request)
+    const program = await bundleSystem(main, source, request)
     const drivers = new Set<string>()
     for (const { packages } of request.system.drivers ?? [])
       drivers.add(await installNpmPackages(packages, request))
     const jails = await planJails(request)
     const ownNodes = isUsersOwn ? listOwnNodes(request, jails) : []
     plan = {
-      program: { code, drivers: [...drivers], sandbox },
+      program: { ...program, drivers: [...drivers], sandbox },
       seed,
       jails: jails.map((jail) =>
         run.controls.coversNode && ownNodes.includes(jail.peer.name)

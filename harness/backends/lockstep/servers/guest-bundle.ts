@@ -4,12 +4,14 @@
  */
 
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { SourceMap } from 'node:module'
+import { dirname, join, relative, resolve } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import type { Plugin } from 'rolldown'
 import { findPlugInFile, listPlugInNames } from '../../../base/catalog.ts'
 import { computeDigest } from '../../../base/digest.ts'
 import { messageOf, UsageError } from '../../../base/errors.ts'
+import { resolveGuestPlaces } from '../../../base/source-places.ts'
 import { findOwnModule } from '../../../judge/user-file.ts'
 import type { SystemSource } from '../../backend.ts'
 import { ensureCacheEntry, type WaitOptions } from './cache.ts'
@@ -18,15 +20,36 @@ import { implicitGlobals } from './implicit-globals.ts'
 const root = join(import.meta.dirname, '../../../..')
 const entry = join(import.meta.dirname, 'guest-entry.js')
 
+export interface GuestProgram {
+  readonly code: string
+  /** Translates the places that an error of the program names into those of the user's files. */
+  readonly resolvePlaces: (message: string) => string
+}
+
 /**
  * Returns a program that calls `runGuest` of the module `main` with the system.
  * @throws UsageError if a user's file cannot be bundled
  */
-export const bundleSystem = (
+export const bundleSystem = async (
   main: string,
   source: SystemSource,
   waiting: WaitOptions,
-): Promise<string> => ensureBundle(writeEntry(main, source), waiting)
+): Promise<GuestProgram> => {
+  const { test } = source
+  // Only the errors of a test file name places.
+  const { code, mapFile } = await ensureBundle(
+    writeEntry(main, source),
+    test !== undefined,
+    waiting,
+  )
+  let map: SourceMap | undefined
+  const readMap = () => (map ??= new SourceMap(JSON.parse(readFileSync(mapFile, 'utf8'))))
+  return {
+    code,
+    resolvePlaces: (message) =>
+      test === undefined ? message : resolveGuestPlaces(message, readMap, dirname(test)),
+  }
+}
 
 const writeEntry = (main: string, { file, data, protocol, test }: SystemSource): string => {
   const quote = JSON.stringify
@@ -47,6 +70,8 @@ const changedMs = (path: string): number => statSync(path, { throwIfNoEntry: fal
 
 interface Bundle {
   readonly code: string
+  /** The source map, if one was asked for. */
+  readonly mapFile: string
   /** Its files, each with the time of its last change. */
   readonly times: readonly (readonly [file: string, ms: number])[]
 }
@@ -58,19 +83,25 @@ const isCurrent = ({ times }: Bundle): boolean =>
 let last: { readonly text: string; readonly bundle: Bundle } | undefined
 
 /** Bundling takes a second or two, so the bundle is kept until one of its files changes. */
-const ensureBundle = async (text: string, waiting: WaitOptions): Promise<string> => {
-  if (last?.text === text && isCurrent(last.bundle)) return last.bundle.code
+const ensureBundle = async (
+  text: string,
+  needsMap: boolean,
+  waiting: WaitOptions,
+): Promise<Bundle> => {
+  if (last?.text === text && isCurrent(last.bundle)) return last.bundle
   const folder = await ensureCacheEntry(`program-${computeDigest(text)}`, waiting, async (into) => {
-    const { code, moduleIds } = await bundleGuest(text)
+    const { code, map, moduleIds } = await bundleGuest(text, needsMap)
     const files = [...moduleIds.filter((id) => id.startsWith('/')), import.meta.filename]
     const times = files.map((file) => [file, changedMs(file)])
     writeFileSync(join(into, 'bundle.json'), JSON.stringify({ code, times }))
+    if (map) writeFileSync(join(into, 'map.json'), map.toString())
   })
-  const bundle: Bundle = JSON.parse(readFileSync(join(folder, 'bundle.json'), 'utf8'))
+  const saved = JSON.parse(readFileSync(join(folder, 'bundle.json'), 'utf8'))
+  const bundle: Bundle = { ...saved, mapFile: join(folder, 'map.json') }
   last = { text, bundle }
-  if (isCurrent(bundle)) return bundle.code
+  if (isCurrent(bundle)) return bundle
   rmSync(folder, { recursive: true, force: true })
-  return ensureBundle(text, waiting)
+  return ensureBundle(text, needsMap, waiting)
 }
 
 /** The guest has no folders for `loadWorkload` to search, so it gets a version that picks from static imports. */
@@ -90,7 +121,7 @@ const importedWorkloads: Plugin = {
   },
 }
 
-const bundleGuest = async (text: string) => {
+const bundleGuest = async (text: string, needsMap: boolean) => {
   const { rolldown } = await import('rolldown')
   const plugin: Plugin = {
     name: 'schism',
@@ -127,7 +158,14 @@ const bundleGuest = async (text: string) => {
     })
     // Minify only to strip comments, which would contain paths of the host.
     const minify = { mangle: false, compress: false }
-    return (await built.generate({ format: 'esm', codeSplitting: false, minify })).output[0]
+    const { output } = await built.generate({
+      format: 'esm',
+      codeSplitting: false,
+      minify,
+      sourcemap: needsMap && 'hidden',
+      sourcemapPathTransform: (source, map) => resolve(dirname(map), source),
+    })
+    return output[0]
   } catch (error) {
     throw new UsageError(
       `cannot bundle the system for a deterministic run: ` +

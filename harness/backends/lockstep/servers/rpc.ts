@@ -49,11 +49,14 @@ const encodeError = (thrown: unknown, depth = 0): EncodedError => {
   }
 }
 
-const decodeError = ({ kind, fields, cause }: EncodedError): Error =>
+const decodeError = (
+  { kind, fields, cause }: EncodedError,
+  reword: (message: string) => string,
+): Error =>
   Object.assign(
     Object.setPrototypeOf(new Error(), ERROR_CLASSES[kind]!.prototype),
-    fields,
-    cause && { cause: decodeError(cause) },
+    { ...fields, message: reword(fields.message) },
+    cause && { cause: decodeError(cause, reword) },
   )
 
 /** @typeParam Other the methods of the other side */
@@ -64,9 +67,11 @@ export class Rpc<Other extends Methods> {
   private unfinished = ''
   private failure: Error | undefined
 
+  /** @param reword changes the message of each error from the other side */
   constructor(
     private readonly own: Methods,
     private readonly write: (line: string) => void,
+    private readonly reword = (message: string): string => message,
   ) {}
 
   /** An abort reaches the method. The call still ends only when the method does. */
@@ -121,7 +126,10 @@ export class Rpc<Other extends Methods> {
     if ('abort' in message) this.running.get(message.abort)?.abort()
     else if ('call' in message) void this.answer(message.call, message.method, message.argument)
     else
-      this.waiting.get(message.reply)?.(message.value, message.error && decodeError(message.error))
+      this.waiting.get(message.reply)?.(
+        message.value,
+        message.error && decodeError(message.error, this.reword),
+      )
   }
 
   private async answer(reply: number, method: string, argument: unknown): Promise<void> {
