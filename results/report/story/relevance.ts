@@ -57,6 +57,18 @@ const findPlacesInBursts = (steps: readonly Step[]): ReadonlyMap<Step, number> =
   return places
 }
 
+/** Finds the printed lines that another node has just printed too, apart from their numbers. They tell nothing new. */
+const findEchoes = (steps: readonly Step[]): ReadonlySet<Step> => {
+  const last = new Map<string, Step>()
+  const isEcho = (step: Step): boolean => {
+    const shape = toShape({ ...step, from: '' })
+    const before = last.get(shape)
+    last.set(shape, step)
+    return before !== undefined && before.from !== step.from && step.at - before.at < BURST.gapNs
+  }
+  return new Set(steps.filter((step) => step.isPrinted && isEcho(step)))
+}
+
 /** Finds the request with which each call begins, and the wrong answer. The words of its input tell concurrent calls apart. */
 const findCallStarts = (steps: readonly Step[], { calls }: Focus): ReadonlyMap<Step, number> => {
   const requests = steps.filter(({ from, to }) => to !== undefined && isClient(from))
@@ -129,6 +141,7 @@ export const chooseSteps = (
   const links = measureLinks(steps, focus, rarityOf)
   const repeats = new Map<string, number>()
   const placesInBursts = findPlacesInBursts(steps)
+  const echoes = findEchoes(steps)
   const rate = (step: Step) => {
     const { at, from, to, isPrinted } = step
     const distanceS = Math.min(...focus.moments.map((moment) => Math.abs(moment - at))) / 1e9
@@ -142,6 +155,7 @@ export const chooseSteps = (
       (focus.node && [from, to].includes(focus.node) ? BONUS.atNode * (2 * nearness - 1) : 0)
     // A fault may hit thousands of heartbeats, which differ only in their numbers.
     const isClose = links.get(step)! >= CLOSE_LINK
+    if (!isClose && echoes.has(step)) return { relevance: 0, surprise: 0 }
     const nth = isClose ? 0 : (repeats.get(toShape(step)) ?? 0) + 1
     if (!isClose) repeats.set(toShape(step), nth)
     const share = nth > 2 ? REPEAT_SHARE ** (nth - 2) : 1

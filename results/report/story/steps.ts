@@ -73,8 +73,20 @@ export const readSteps = (
   )
 }
 
-export const toPrintedStep = ({ at = 0, node, text }: LogLine): Step => ({
-  ...toStep({ at, from: node, to: undefined, isLost: false, fate: '', type: 'prints', text }),
+/** The time at the start of a log line, with the date or process number before it. The story has a column for the time. */
+const OWN_TIME =
+  /^\[?(?:(?:\S*\d\S*|[A-Z][a-z]{2}) +){0,4}?(?:[\d-]{10}T)?\d\d:\d\d:\d\d\S*(?: UTC)?\]? +(?=\S)/
+
+export const toPrintedStep = ({ at = 0, node, text: line }: LogLine): Step => ({
+  ...toStep({
+    at,
+    from: node,
+    to: undefined,
+    isLost: false,
+    fate: '',
+    type: 'prints',
+    text: line.replace(OWN_TIME, ''),
+  }),
   isPrinted: true,
 })
 

@@ -109,6 +109,19 @@ test('it chooses a log line by its value, whatever its words and however many ot
   ])
 })
 
+test('a line that several nodes print at once is told once, and without its own time', () => {
+  const logs = [
+    '1:X 31 Dec 2026 01:31:08.012 # peer 13 is down',
+    '2026-12-31T01:31:08.034Z # peer 13 is down',
+    '[2026-12-31 01:31:08,061] # peer 13 is down',
+  ].map((text, nth) => {
+    const line = { node: `s${nth}`, number: 1, at: 1.1e9 + nth * 2e7, text }
+    return { node: line.node, total: 1, unreadBytes: 0, lines: [line] }
+  })
+  const printed = tell({ logs })!.rows.filter(({ kind }) => kind === 'print')
+  expect(printed.map(describeRow)).toEqual(['s0 prints: # peer 13 is down'])
+})
+
 test('an answer after pipelined requests is not given to the last of them', () => {
   const messages = toPieces([
     [1.1, 'api -> redis (0.100 ms, #1) GET order-7'],
