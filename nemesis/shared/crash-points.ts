@@ -5,17 +5,18 @@
  * lose the later changes, and so it can leave any state that an earlier failure could. So two kinds of moments are enough: the
  * end of each sync, and the time after a node's last sync.
  */
-import type {
-  CrashState,
-  FaultPoint,
-  Member,
-  RecordedEvent,
-  RecordedRun,
-  RecordedSync,
-  RecordedUnsynced,
-  Timed,
+import {
+  type CrashState,
+  type FaultPoint,
+  type Member,
+  maskIds,
+  type RecordedEvent,
+  type RecordedRun,
+  type RecordedSync,
+  type RecordedUnsynced,
+  type Timed,
 } from '../../harness/index.ts'
-import { groupBy, listDiskStates, toKind } from './crash-states.ts'
+import { groupBy, listDiskStates } from './crash-states.ts'
 
 type Moment = Timed<RecordedSync | RecordedUnsynced>
 
@@ -79,13 +80,13 @@ const isFirstWrite = (run: RecordedRun, moment: Moment): boolean => {
 /** Moments with the same name are similar. A backing service has only one place for each file that it syncs. */
 const namePlace = (run: RecordedRun, moment: Moment): string => {
   const member = findMember(run, moment.node)
-  const role = toKind(member.role)
+  const role = maskIds(member.role)
   const file = moment.type === 'sync' ? moment.file : undefined
-  const when = file === undefined ? 'at rest' : `syncing ${toKind(file) || 'its data folder'}`
+  const when = file === undefined ? 'at rest' : `syncing ${maskIds(file) || 'its data folder'}`
   if (isBacking(run, member)) return `${role} ${when}`
   const first = isFirstWrite(run, moment) ? ' at its first write' : ''
   const restart = findLastBoot(run) === undefined ? '' : ' after a restart'
-  const counts = groupBy(moment.changes, (one) => `${one.action} ${toKind(one.file)}`)
+  const counts = groupBy(moment.changes, (one) => `${one.action} ${maskIds(one.file)}`)
   // Only the synced file's changes are counted. Files that are never synced would make each sync differ from the last.
   const kinds = [...counts].map(([kind, same]) =>
     same[0]!.file === file ? `${kind} (${same.length > 2 ? 'many' : same.length})` : kind,

@@ -5,12 +5,13 @@
  * and in the last one the header points to nothing.
  */
 import { z } from 'zod'
-import type {
-  CrashState,
-  DiskChange,
-  SettledChange,
-  Topology,
-  UnsyncedChange,
+import {
+  type CrashState,
+  type DiskChange,
+  maskIds,
+  type SettledChange,
+  type Topology,
+  type UnsyncedChange,
 } from '../../harness/index.ts'
 
 const RANGE = String.raw`[1-9]\d{0,5}(-[1-9]\d{0,5})?`
@@ -53,10 +54,6 @@ interface Choice {
   readonly torn?: UnsyncedChange
 }
 
-/** Drops numbers and IDs from a name, so that `wal/000012.log` and `wal/000013.log` are of one kind. */
-export const toKind = (name: string): string =>
-  name.replaceAll(/[\da-f-]*\d[\da-f-]*/gi, '#').replaceAll(/(?<=tmp|temp)\w{6,}/gi, '#')
-
 /** `Map.groupBy`, which Node 20 lacks. */
 export const groupBy = <T>(items: readonly T[], name: (item: T) => string): Map<string, T[]> => {
   const groups = new Map<string, T[]>()
@@ -78,7 +75,7 @@ const listSurvivors = (changes: readonly UnsyncedChange[], lost: readonly Unsync
 /** The likeliest to find a bug come first. */
 const listChoices = (changes: readonly UnsyncedChange[]): readonly Choice[] => {
   const newest = changes.slice(-MAX_SINGLES).toReversed()
-  const files = groupBy(changes.toReversed(), ({ file }) => toKind(file))
+  const files = groupBy(changes.toReversed(), ({ file }) => maskIds(file))
   const before = (change: UnsyncedChange) => changes.slice(0, changes.indexOf(change))
   const singles = newest.flatMap((change, age) => {
     const name = `change ${age + 1} from the end`

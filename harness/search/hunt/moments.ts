@@ -5,7 +5,7 @@
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
-import type { RecordedEvent, Recording } from '../../plugin/recording.ts'
+import { maskIds, type RecordedEvent, type Recording } from '../../plugin/recording.ts'
 import { listReplicas } from '../../run/schedule/topology.ts'
 
 export interface Moment {
@@ -35,14 +35,11 @@ const KEPT_RUNS = 4
 
 const CALM = 'without a fault'
 
-/** Drops numbers and IDs, so that `snap/12-340.tmp` and `snap/13-512.tmp` are alike. */
-const toKind = (file: string): string => file.replaceAll(/[\da-f-]*\d[\da-f-]*/gi, '#')
-
 const nameEvent = (event: RecordedEvent, replicas: readonly string[]) => {
   if (event.type === 'sync' && replicas.includes(event.node))
-    return { name: `sync of ${toKind(event.file) || 'the data folder'}`, node: event.node }
+    return { name: `sync of ${maskIds(event.file) || 'the data folder'}`, node: event.node }
   if (event.type === 'request' && [event.from, event.to].every((end) => replicas.includes(end)))
-    return { name: `request ${toKind(event.words)}`, node: event.to }
+    return { name: `request ${maskIds(event.words)}`, node: event.to }
   return undefined
 }
 
