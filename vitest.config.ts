@@ -5,10 +5,10 @@ import { replaceExportGettersPlugin } from './scripts/suite/plain-exports.ts'
 import { ShortReporter } from './scripts/suite/reporter.ts'
 import { chooseSeed } from './scripts/suite/seed.ts'
 import {
-  filesThatNeed,
   findMissingTools,
   INSTALL_COMMAND,
   mustRunEveryTest,
+  testGlobForTool,
   tools,
 } from './scripts/suite/tools.ts'
 import { listUnportableTests } from './scripts/suite/unportable-tests.ts'
@@ -32,7 +32,7 @@ const exclude = [
   'results/runs/**',
   '**/*.acceptance.test.ts',
   ...unportable,
-  ...unusedTools.map(filesThatNeed),
+  ...unusedTools.map(testGlobForTool),
 ]
 
 /** Node loads the built code itself. */
@@ -53,7 +53,7 @@ const unit = {
     name: 'unit',
     setupFiles,
     include: ['**/*.test.ts'],
-    exclude: [...exclude, filesThatNeed('docker'), filesThatNeed('browser')],
+    exclude: [...exclude, testGlobForTool('docker'), testGlobForTool('browser')],
     expect,
     // Files share a process, and what it has loaded: none changes what another one sees.
     isolate: false,
@@ -72,7 +72,7 @@ const docker = {
   test: {
     name: 'docker',
     setupFiles,
-    include: [filesThatNeed('docker')],
+    include: [testGlobForTool('docker')],
     exclude,
     server,
     expect,
@@ -88,7 +88,7 @@ const browser = {
   test: {
     name: 'browser',
     setupFiles,
-    include: [filesThatNeed('browser')],
+    include: [testGlobForTool('browser')],
     exclude,
     server,
     env,

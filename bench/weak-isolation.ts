@@ -11,7 +11,7 @@
  */
 import { type Limits, unlimited } from '../checkers/core/checker.ts'
 import { type History, HistoryBuilder } from '../checkers/core/history/history.ts'
-import { Meter } from '../checkers/shared/limits.ts'
+import { ResourceMeter } from '../checkers/shared/limits.ts'
 import { buildTransactionColumns } from '../checkers/transactions/isolation/columns.ts'
 import type { WeakLevel } from '../checkers/transactions/isolation/weak/dependencies.ts'
 import { searchWeakLevel } from '../checkers/transactions/isolation/weak/search.ts'
@@ -87,7 +87,7 @@ const measureLevels = (size: number, kind: Kind): (string | number)[][] => {
     ...Object.entries(levels).map(([name, level], at) => {
       const measured = measure((limits) => {
         const transactions = buildTransactionColumns(history, 'rw-register')
-        const { total } = searchWeakLevel(transactions, level, new Meter(limits))
+        const { total } = searchWeakLevel(transactions, level, new ResourceMeter(limits))
         return total === 0 ? 'valid' : `${total} violations`
       })
       return row(name, measured, awdit[size]?.[at])

@@ -6,19 +6,19 @@ import { z } from 'zod'
 import { type ClusterWith, type Evidence, planTargets } from '../harness/index.ts'
 import {
   awaitBreakpoints,
+  type BreakpointInjection,
   breakpointPlanFields,
   checkBreakpoints,
-  type Planned,
-  remarkOnBreakpoints,
+  findBreakpointWarning,
 } from './shared/breakpoints.ts'
-import { listPointsAtSyncs } from './shared/crash-points.ts'
-import { crashState, describeLoss, refuseStrangers } from './shared/crash-states.ts'
+import { listSyncCrashPoints } from './shared/crash-points.ts'
+import { crashState, describeLoss, rejectUnknownNodes } from './shared/crash-states.ts'
 import { checkProcessesRunning, defineNodeFault, startNodes } from './shared/nodes.ts'
 
 /** A plan with `keeps` means one exact state, so it has an effect only once the power has failed. */
 const describePowerFailure = async (
   { breakpoints }: ClusterWith<'breakpoints'>,
-  { targets, done: { call, nth, caller } }: Planned,
+  { targets, done: { call, nth, caller } }: BreakpointInjection,
 ): Promise<Evidence | undefined> => {
   const states = await Promise.all(
     targets.map(async (node) => ({ node, ...(await breakpoints.read(node)) })),
@@ -51,7 +51,7 @@ export default defineNodeFault({
   refuses: (plan, topology) =>
     plan.keeps !== undefined && !plan.losesUnsynced
       ? 'found "keeps" without a power failure: expected "losesUnsynced": true'
-      : refuseStrangers(plan, topology),
+      : rejectUnknownNodes(plan, topology),
   needs: ['processes', 'volume', 'breakpoint'],
   harm: 'tears-data',
   acts: 'node',
@@ -63,7 +63,7 @@ export default defineNodeFault({
     nth: random.int(1, random.pick([3, 3, 20])),
     ...(random.int(0, 1) === 1 && { losesUnsynced: true as const }),
   }),
-  listPoints: listPointsAtSyncs,
+  listPoints: listSyncCrashPoints,
   replacesFor: ({ duringRecovery }) => duringRecovery === true,
   choose: async (_, wanted, { caller }) =>
     caller === undefined || wanted.includes(caller) ? wanted : [...wanted, caller],
@@ -80,7 +80,7 @@ export default defineNodeFault({
     if (injection.done.keeps === undefined) return armed
     return (await describePowerFailure(cluster, injection)) ?? { ...armed, held: false }
   },
-  remark: remarkOnBreakpoints,
+  remark: findBreakpointWarning,
   firesLater: true,
   async heal(cluster) {
     await cluster.breakpoints.clear(['crash', 'power-failure'])

@@ -8,7 +8,7 @@ import {
   awaitBreakpoints,
   breakpointPlanFields,
   checkBreakpoints,
-  remarkOnBreakpoints,
+  findBreakpointWarning,
 } from './shared/breakpoints.ts'
 import { defineNodeFault } from './shared/nodes.ts'
 
@@ -66,7 +66,7 @@ export default defineNodeFault({
     return { targets: nodes, call, nth }
   },
   observe: awaitBreakpoints,
-  remark: remarkOnBreakpoints,
+  remark: findBreakpointWarning,
   firesLater: true,
   heal: (cluster) => cluster.breakpoints.clear(['hold']),
   healed: (cluster, injection) => checkBreakpoints(cluster, injection, false),

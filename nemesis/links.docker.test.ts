@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../harness/backends/cluster.ts'
 import { dockerCluster } from '../harness/backends/docker/docker.ts'
-import { readOwnOptions } from '../harness/base/options.ts'
+import { readDeclaredOptions } from '../harness/base/options.ts'
 import type { Fault, Json } from '../harness/index.ts'
 import etcd from '../systems/etcd/index.ts'
 import bandwidth from './bandwidth.ts'
@@ -23,7 +23,7 @@ beforeAll(async () => {
     systemName: 'etcd',
     system: etcd,
     nodes: 3,
-    options: readOwnOptions(etcd, {}),
+    options: readDeclaredOptions(etcd, {}),
     needs: Object.fromEntries(
       Object.entries(faults).map(([name, { needs }]) => [name, [...needs, 'hold' as const]]),
     ),

@@ -8,8 +8,8 @@
  */
 import { z } from 'zod'
 import { planTargets, targets } from '../harness/index.ts'
-import { listPointsAtRest } from './shared/crash-points.ts'
-import { crashState, describeLoss, refuseStrangers } from './shared/crash-states.ts'
+import { listUnsyncedCrashPoints } from './shared/crash-points.ts'
+import { crashState, describeLoss, rejectUnknownNodes } from './shared/crash-states.ts'
 import { checkDisksHealed } from './shared/disks.ts'
 import { checkProcessesGone, defineNodeFault, startNodes } from './shared/nodes.ts'
 
@@ -22,7 +22,7 @@ export default defineNodeFault({
   }),
   needs: ['processes', 'volume'],
   needsFor: ({ keeps }) => (keeps === undefined ? [] : ['breakpoint']),
-  refuses: refuseStrangers,
+  refuses: rejectUnknownNodes,
   harm: 'tears-data',
   acts: 'node',
   weight: 4,
@@ -31,7 +31,7 @@ export default defineNodeFault({
   plan: (topology, random, nth) => ({
     targets: nth === 0 ? 'all' : planTargets(topology, random, nth, 'all'),
   }),
-  listPoints: listPointsAtRest,
+  listPoints: listUnsyncedCrashPoints,
   async inject(cluster, nodes, { keeps }) {
     await cluster.processes.kill(nodes)
     const losses = await cluster.disks.loseUnsynced(nodes, keeps)

@@ -28,7 +28,7 @@ import {
   unknownEndpoints,
   unknownTargets,
 } from '../harness/index.ts'
-import { splitAtHelper } from './shared/links.ts'
+import { separateHelperContainers } from './shared/links.ts'
 import { listNodeNames } from './shared/nodes.ts'
 import { measureRoundTrips } from './shared/round-trips.ts'
 
@@ -81,7 +81,7 @@ export default defineFault<PartitionPlan, InstalledPartition, 'partition'>({
       : unknownEndpoints(listNames(plan), topology),
   planAt: (place, topology): PartitionPlan => {
     if ('name' in place) {
-      const sides = splitAtHelper(place.name, topology)
+      const sides = separateHelperContainers(place.name, topology)
       return sides ? { shape: 'halves', ...sides } : { shape: 'isolate', targets: place.targets }
     }
     const { from, to, isOneWay } = place

@@ -6,7 +6,7 @@ import { Agent, get } from 'node:http'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../harness/backends/cluster.ts'
 import { dockerCluster } from '../harness/backends/docker/docker.ts'
-import { readOwnOptions } from '../harness/base/options.ts'
+import { readDeclaredOptions } from '../harness/base/options.ts'
 import type { Fault, Json } from '../harness/index.ts'
 import etcd from '../systems/etcd/index.ts'
 import cpu from './cpu.ts'
@@ -30,7 +30,7 @@ beforeAll(async () => {
     systemName: 'etcd',
     system: etcd,
     nodes: 3,
-    options: readOwnOptions(etcd, {}),
+    options: readDeclaredOptions(etcd, {}),
     needs: { grow: ['membership', 'spare'], cpu: ['cpu'], memory: ['memory'], fds: ['fds'] },
     progress: () => {},
     signal: neverAborted,

@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { type BackendName, backendTraits, renameClusterField } from './backends.ts'
-import { defined } from './defined.ts'
+import { omitUndefined } from './defined.ts'
 import { parameterValues } from './parameter-values.ts'
 import { formatParameters, type RunParameters } from './run-parameters.ts'
 import { schedule } from './schedule.ts'
@@ -95,7 +95,7 @@ export const knownBug = z.strictObject({
 export type KnownBug = z.infer<typeof knownBug>
 
 /** Specifies the run that reproduces the bug. With `isControl`, specifies the same run on the version without the bug. */
-export const specifyKnownBug = (bug: KnownBug, isControl: boolean, backend?: BackendName) => {
+export const buildKnownBugSpec = (bug: KnownBug, isControl: boolean, backend?: BackendName) => {
   const variant = backend && backendTraits[backend].isDeterministic ? bug.lockstep : undefined
   return {
     system: bug.system,
@@ -104,7 +104,7 @@ export const specifyKnownBug = (bug: KnownBug, isControl: boolean, backend?: Bac
     seed: variant?.seed ?? 1,
     systemVersion: (isControl && bug.control) || bug.affected,
     options: { ...bug.options, ...(isControl && bug.workaround) },
-    ...defined({ schedule: variant?.schedule ?? bug.schedule }),
+    ...omitUndefined({ schedule: variant?.schedule ?? bug.schedule }),
   }
 }
 

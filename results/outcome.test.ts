@@ -1,18 +1,27 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { conclude, concludeWith, exitCodeOf, reasonCodes, VALID, VIOLATION } from './outcome.ts'
+import {
+  conclusionFromReason,
+  deriveConclusion,
+  exitCodeOf,
+  reasonCodes,
+  VALID,
+  VIOLATION,
+} from './outcome.ts'
 
 const reasons = fc.array(fc.record({ code: fc.constantFrom(...reasonCodes), message: fc.string() }))
-const conclusions = fc.array(fc.tuple(reasons, fc.boolean()).map((args) => conclude(...args)))
+const conclusions = fc.array(
+  fc.tuple(reasons, fc.boolean()).map((args) => deriveConclusion(...args)),
+)
 
 test('the exit code is that of the worst conclusion, in the documented order', () => {
   const worstFirst = [
     [VIOLATION, 1],
-    [concludeWith('interrupted', ''), 130],
-    [concludeWith('bug', ''), 255],
-    [concludeWith('usage', ''), 254],
-    [concludeWith('not-ready', ''), 253],
-    [concludeWith('out-of-time', ''), 2],
+    [conclusionFromReason('interrupted', ''), 130],
+    [conclusionFromReason('bug', ''), 255],
+    [conclusionFromReason('usage', ''), 254],
+    [conclusionFromReason('not-ready', ''), 253],
+    [conclusionFromReason('out-of-time', ''), 2],
     [VALID, 0],
   ] as const
   for (const [at, [, code]] of worstFirst.entries())
@@ -28,7 +37,8 @@ test('the exit code is that of the worst conclusion, in the documented order', (
 
 test('the exit code is not 0 if nothing was checked, or if any conclusion has a reason', () => {
   expect(exitCodeOf([])).toBe(2)
-  for (const code of reasonCodes) expect(exitCodeOf([VALID, concludeWith(code, '')])).not.toBe(0)
+  for (const code of reasonCodes)
+    expect(exitCodeOf([VALID, conclusionFromReason(code, '')])).not.toBe(0)
 })
 
 test('the exit code is 1 exactly if there is a violation', () => {
@@ -42,7 +52,10 @@ test('the exit code is 1 exactly if there is a violation', () => {
 test('the wording of a reason changes neither the outcome nor the exit code', () => {
   fc.assert(
     fc.property(reasons, fc.string(), (some, message) => {
-      const [before, after] = [conclude(some), conclude(some.map((one) => ({ ...one, message })))]
+      const [before, after] = [
+        deriveConclusion(some),
+        deriveConclusion(some.map((one) => ({ ...one, message }))),
+      ]
       expect([after.outcome, exitCodeOf([after])]).toEqual([before.outcome, exitCodeOf([before])])
     }),
   )

@@ -111,15 +111,15 @@ const rank = (outcome: Outcome): number => outcomes.indexOf(outcome)
  * Derives the outcome from the worst reason, and sorts the reasons worst first. Without reasons, the outcome is valid.
  * @example conclude([{ code: 'out-of-time', message: '…' }]).outcome // 'unknown'
  */
-export const conclude = (reasons: readonly Reason[], hasViolation = false): Conclusion => {
+export const deriveConclusion = (reasons: readonly Reason[], hasViolation = false): Conclusion => {
   const sorted = reasons.toSorted((a, b) => rank(outcomeOfReason(a)) - rank(outcomeOfReason(b)))
   if (hasViolation) return { outcome: 'violation', reasons: sorted }
   return { outcome: sorted[0] ? outcomeOfReason(sorted[0]) : 'valid', reasons: sorted }
 }
 
 /** Builds a conclusion from a single reason. */
-export const concludeWith = (code: ReasonCode, message: string): Conclusion =>
-  conclude([{ code, message }])
+export const conclusionFromReason = (code: ReasonCode, message: string): Conclusion =>
+  deriveConclusion([{ code, message }])
 
 /** The reasons that are errors, as opposed to limits of a checker. */
 export const listErrorReasons = ({ reasons }: Pick<Conclusion, 'reasons'>): readonly Reason[] =>
@@ -141,7 +141,7 @@ export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes]
 
 /**
  * The exit code of the worst conclusion. An empty list is unknown, because nothing was judged.
- * @example exitCodeOf([VALID, concludeWith('not-ready', 'n1 never answered')]) // 253
+ * @example exitCodeOf([VALID, conclusionFromReason('not-ready', 'n1 never answered')]) // 253
  */
 export const exitCodeOf = (conclusions: readonly Conclusion[]): ExitCode => {
   const worst = outcomes.find((outcome) => conclusions.some((one) => one.outcome === outcome))

@@ -16,7 +16,7 @@ export const MAX_NODES = 5000
 const clientPlacements = ['spread', 'pairs', 'together'] as const
 
 /** Returns the index of the node that a client connects to, among the nodes that serve clients. */
-export const placeClient = (
+export const chooseClientNode = (
   client: number,
   placement: (typeof clientPlacements)[number],
   nodes: number,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { countRunsNeeded, describeAbsence } from './sequential-test.ts'
+import { countRunsNeeded, describeNotReproduced } from './sequential-test.ts'
 
 /** Returns the fraction of all orderings of the runs in which every violation falls within the first `runs` runs. */
 const countOrders = (violations: number, runs: number, more: number): number => {
@@ -21,7 +21,7 @@ test('the number of clean runs needed is the smallest that is statistically sign
 test('a failure rate that was measured over more runs needs fewer clean runs', () => {
   const needed = [1, 10, 1000].map((n) => countRunsNeeded({ violations: n, runs: 9 * n }))
   expect(needed).toEqual([891, 50, 40])
-  expect(describeAbsence(50, { violations: 10, runs: 90 })).toBe(
+  expect(describeNotReproduced(50, { violations: 10, runs: 90 })).toBe(
     'not seen in 50 runs where 1 in 9 used to fail',
   )
   expect(countRunsNeeded({ violations: 0, runs: 100 })).toBe(Number.POSITIVE_INFINITY)

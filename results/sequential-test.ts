@@ -40,5 +40,5 @@ const describeRate = ({ violations, runs }: ViolationCount): string => {
     : `1 in ${Math.round(runs / violations)}`
 }
 
-export const describeAbsence = (misses: number, before: ViolationCount): string =>
+export const describeNotReproduced = (misses: number, before: ViolationCount): string =>
   `not seen in ${misses} runs where ${describeRate(before)} used to fail`

@@ -1,11 +1,11 @@
 /** The verdict of an input that no checker has seen. */
-import { conclude, type Reason } from './outcome.ts'
+import { deriveConclusion, type Reason } from './outcome.ts'
 import type { VerdictRecord } from './run.ts'
 
 export const makeUnjudgedVerdict = (input: string, reason: Reason): VerdictRecord => ({
   version: 1,
   input,
-  ...conclude([reason]),
+  ...deriveConclusion([reason]),
   valid: 'unknown',
   anomalies: [],
   checkers: {},

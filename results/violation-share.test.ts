@@ -1,9 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import {
-  describeViolationShare,
-  wilsonInterval,
-  withConfidenceInterval,
-} from './violation-share.ts'
+import { describeViolationRate, wilsonInterval, withConfidenceInterval } from './violation-share.ts'
 
 describe("Wilson's interval", () => {
   // Brown, Cai and DasGupta, "Interval Estimation for a Binomial Proportion" (2001), give the formula for these values.
@@ -21,7 +17,7 @@ describe("Wilson's interval", () => {
 })
 
 test('a violation rate is printed with its confidence interval', () => {
-  expect(describeViolationShare(withConfidenceInterval({ violations: 1, runs: 2 }))).toBe(
+  expect(describeViolationRate(withConfidenceInterval({ violations: 1, runs: 2 }))).toBe(
     'a violation in 1 of 2 runs (95 % confidence interval: 9 % to 91 %)',
   )
 })

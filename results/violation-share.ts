@@ -2,23 +2,23 @@
 import { z } from 'zod'
 import type { ViolationCount } from './sequential-test.ts'
 
-export const violationShare = z.object({
+export const violationRateSchema = z.object({
   violations: z.int().nonnegative(),
   runs: z.int().nonnegative().describe('number of runs with a verdict'),
   interval: z
     .tuple([z.number(), z.number()])
     .describe('95 % confidence interval of the share of violations'),
 })
-export type ViolationShare = z.infer<typeof violationShare>
+export type ViolationRate = z.infer<typeof violationRateSchema>
 
-export const withConfidenceInterval = ({ violations, runs }: ViolationCount): ViolationShare => ({
+export const withConfidenceInterval = ({ violations, runs }: ViolationCount): ViolationRate => ({
   violations,
   runs,
   interval: wilsonInterval(violations, runs),
 })
 
-export const describeViolationShare = (
-  { violations, runs, interval: [low, high] }: ViolationShare,
+export const describeViolationRate = (
+  { violations, runs, interval: [low, high] }: ViolationRate,
   what = 'a violation',
 ): string =>
   `${what} in ${violations} of ${runs} runs (95 % confidence interval: ${percent(low)} to ${percent(high)})`

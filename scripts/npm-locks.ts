@@ -2,7 +2,7 @@
 import { copyFileSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { loadCatalog } from '../harness/base/catalog.ts'
-import { NPM_LOCKS, nameNpmPackages, runNpm, writeNpmProject } from '../harness/base/npm.ts'
+import { NPM_LOCKS, npmLockName, runNpm, writeNpmProject } from '../harness/base/npm.ts'
 import { withTempFolder } from '../harness/base/temp-folder.ts'
 import type { NpmPackages } from '../harness/plugin/packages.ts'
 
@@ -15,7 +15,7 @@ export const listNeededLocks = async (): Promise<ReadonlyMap<string, NpmPackages
   const inImages = [...systems.values()]
     .flatMap(({ image, versions = {} }) => [image, ...Object.values(versions)])
     .flatMap((image) => ('modules' in image && image.modules ? [image.modules] : []))
-  return new Map([...onHost, ...inImages].map((set) => [`${nameNpmPackages(set)}.json`, set]))
+  return new Map([...onHost, ...inImages].map((set) => [`${npmLockName(set)}.json`, set]))
 }
 
 /** Writes the missing lock files and removes the unused ones. To get newer indirect dependencies, change a set's `asOf`. */

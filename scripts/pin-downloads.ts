@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { openEngine } from '../harness/backends/shared/engine/engine.ts'
 import {
-  nameCondaRequest,
-  nameDebianImage,
+  condaLockKey,
+  debianImageName,
   PINS_FILE,
   readPins,
 } from '../harness/backends/shared/engine/pins.ts'
@@ -79,7 +79,7 @@ const resolveCondaFiles = async (packages: readonly string[], folder: string): P
 
 const baseImages = await fillPins(
   old.images,
-  debianReleases.map(nameDebianImage).map((name) => [name, () => fetchImageDigest(name)]),
+  debianReleases.map(debianImageName).map((name) => [name, () => fetchImageDigest(name)]),
 )
 const npm = await fillPins(
   old.npm,
@@ -93,15 +93,12 @@ const ownRequests = await withTempFolder((folder) =>
     old.condaRequests,
     listSources(architecture)
       .filter((image) => 'conda' in image)
-      .map(({ conda }) => [
-        nameCondaRequest(conda, platform),
-        () => resolveCondaFiles(conda, folder),
-      ]),
+      .map(({ conda }) => [condaLockKey(conda, platform), () => resolveCondaFiles(conda, folder)]),
   ),
 )
 // Keep the pins of other architectures.
 const otherRequests = Object.entries(old.condaRequests).filter(
-  ([name]) => !name.startsWith(nameCondaRequest([], platform)),
+  ([name]) => !name.startsWith(condaLockKey([], platform)),
 )
 const condaRequests = { ...Object.fromEntries(otherRequests), ...ownRequests }
 const used = Object.values(condaRequests).flatMap((files) => files.split(' '))

@@ -9,14 +9,14 @@ import type { Browser, Page } from 'playwright-core'
 import { htmlReport } from '../results/report/html.ts'
 import { launchChromium } from '../results/report/testing/chromium.ts'
 import {
-  type Recorded,
+  type RecordedRunName,
   recordedDoubleCharge,
   recordedRun,
 } from '../results/report/testing/recorded-runs.ts'
 
 interface Picture {
   readonly name: string
-  readonly run: Recorded | 'shop'
+  readonly run: RecordedRunName | 'shop'
   /** The URL fragment. */
   readonly address?: string
   /** The CSS selector of the section to capture. If absent, the first screen is captured. */

@@ -1,7 +1,7 @@
 /** Runs workloads against stores whose mistakes show only in the final state, or only against the acknowledged updates. */
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../checkers/core/checker.ts'
-import { typesOf } from '../checkers/testing/verdicts.ts'
+import { listAnomalyTypes } from '../checkers/testing/verdicts.ts'
 import { collectDefaults } from '../harness/base/define.ts'
 import { type Call, type Generator, random, type Workload } from '../harness/index.ts'
 import { findLevel } from '../harness/judge/promise.ts'
@@ -55,7 +55,7 @@ const run = async (workload: Workload, claimed: string, invoke: InMemoryStore) =
 /** Returns the types of all anomalies, and `unknown` for each checker without a verdict. */
 const judge = async (workload: Workload, claimed: string, invoke: InMemoryStore) =>
   [...(await run(workload, claimed, invoke)).values()].flatMap((verdict) =>
-    verdict.valid === 'unknown' ? ['unknown'] : typesOf(verdict),
+    verdict.valid === 'unknown' ? ['unknown'] : listAnomalyTypes(verdict),
   )
 
 /** From the end of the main phase until `untilMs`, a replica answers that lacks the second half of the calls. */

@@ -3,7 +3,7 @@
  * only their main phases take turns.
  */
 import { beforeAll, expect, test } from 'vitest'
-import { type RunOne, rows, testRow } from './testing/mutants/table.ts'
+import { rows, type StoreRunner, testRow } from './testing/mutants/table.ts'
 import { runStore } from './testing/whole-run.ts'
 
 /** The number of runs whose clients are busy at a time. More would delay the calls. */
@@ -19,7 +19,7 @@ beforeAll(() => {
   const waiting: (() => void)[] = []
   let free = BUSY_RUNS
   const createRunner =
-    (isUrgent: boolean): RunOne =>
+    (isUrgent: boolean): StoreRunner =>
     async (run) => {
       if (free-- <= 0)
         await new Promise<void>((resolve) => waiting[isUrgent ? 'unshift' : 'push'](resolve))

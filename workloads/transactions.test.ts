@@ -1,7 +1,7 @@
 /** Runs the transactional workloads against in-memory stores: a serial one, and several with isolation bugs. */
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../checkers/core/checker.ts'
-import { typesOf } from '../checkers/testing/verdicts.ts'
+import { listAnomalyTypes } from '../checkers/testing/verdicts.ts'
 import { seconds } from '../harness/base/clock.ts'
 import { type Balances, type Call, DefiniteError, random, type Workload } from '../harness/index.ts'
 import { findLevel } from '../harness/judge/promise.ts'
@@ -158,7 +158,7 @@ describe.each(workloads)('the %s workload', (name, workload, serve, type) => {
   })
 
   test(`finds ${type} on a store with an isolation bug`, async () => {
-    const found = typesOf(await runAndCheck(name, { workload, serve: serve(true) }))
+    const found = listAnomalyTypes(await runAndCheck(name, { workload, serve: serve(true) }))
     expect(found.some((one) => one.startsWith(type))).toBe(true)
   })
 })

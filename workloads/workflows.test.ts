@@ -1,7 +1,7 @@
 /** Runs the final reads of `workflows` against an engine that works off a backlog. */
 import { expect, test } from 'vitest'
 import { unlimited } from '../checkers/core/checker.ts'
-import { typesOf } from '../checkers/testing/verdicts.ts'
+import { listAnomalyTypes } from '../checkers/testing/verdicts.ts'
 import { type Call, type Generator, random, type Workload } from '../harness/index.ts'
 import { iterate, phases } from '../harness/run/generators/index.ts'
 import { simulate } from '../harness/run/simulate-calls.ts'
@@ -38,7 +38,7 @@ const judge = async (endsMs: readonly number[]) => {
     }),
   })
   const verdict = plan.checkers['workflow-steps']!(history, unlimited)
-  return verdict.valid === false ? typesOf(verdict).join() : verdict.valid
+  return verdict.valid === false ? listAnomalyTypes(verdict).join() : verdict.valid
 }
 
 const backlog = (length: number) => Array.from({ length }, (_, nth) => 500 * (nth + 1))

@@ -184,7 +184,7 @@ export interface Configurable {
   readonly acceptsInitialValues: boolean
   /**
    * Builds the checker with these option values.
-   * @throws NotInModel if an initial value is invalid for the data type
+   * @throws UnsupportedOperationError if an initial value is invalid for the data type
    */
   readonly configure: (values: DeclaredValues, initial?: InitialValues) => Checker
 }
@@ -215,7 +215,7 @@ export interface CheckerPlugin {
     /**
      * Builds the checker for a level (or an alias of it) and the given version-order sources. Returns undefined for an
      * unknown level.
-     * @throws NotInModel for an invalid initial state
+     * @throws UnsupportedOperationError for an invalid initial state
      */
     at(
       level: string,

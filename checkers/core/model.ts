@@ -58,7 +58,7 @@ export interface Model<S = unknown, O = unknown> {
   /** One line for `schism list`. */
   readonly summary: string
   readonly init: S
-  /** Returns the model with other settings. @throws NotInModel for an invalid initial state */
+  /** Returns the model with other settings. @throws UnsupportedOperationError for an invalid initial state */
   configure?(settings: ModelSettings): Model<S, O>
   /** The model for one key, if keys have different initial states. Set by `configureModel`. */
   ofKey?(key: Key | undefined): Model<S, O>
@@ -66,7 +66,7 @@ export interface Model<S = unknown, O = unknown> {
    * Parses a recorded operation. Returns undefined to drop an operation that did not take effect or observed nothing. An
    * `info` operation that is kept may take effect at any time after its invocation, or never. Every other operation takes
    * effect once, between its invocation and its completion.
-   * @throws NotInModel
+   * @throws UnsupportedOperationError
    */
   operation(recorded: RecordedOperation): O | undefined
   /** The state after the operation, or undefined when the operation is not possible in this state. */
@@ -164,7 +164,7 @@ export interface ReducedProblem<S = unknown, R = unknown> {
 /**
  * Applies the user's settings to a model. `initials` has the initial states of single keys; all other keys start as
  * `initial`.
- * @throws NotInModel if the model does not support the settings
+ * @throws UnsupportedOperationError if the model does not support the settings
  */
 export const configureModel = <S, O>(
   model: Model<S, O>,
@@ -174,7 +174,7 @@ export const configureModel = <S, O>(
   }: ModelSettings & { readonly initials?: Readonly<Record<string, unknown>> },
 ): Model<S, O> => {
   if (model.configure === undefined)
-    throw new NotInModel(`the model ${model.name} has nothing to choose`)
+    throw new UnsupportedOperationError(`the model ${model.name} has nothing to choose`)
   const others = model.configure(settings)
   if (initials === undefined) return others
   const own = new Map<string, Model<S, O>>()
@@ -191,6 +191,6 @@ export const getObjectModel = <S, O>(model: Model<S, O>, key: Key | undefined): 
   model.ofKey?.(key) ?? model
 
 /** Thrown when a model cannot parse an operation: its `f` is unknown, or its value has the wrong shape. */
-export class NotInModel extends Error {
-  override readonly name = 'NotInModel'
+export class UnsupportedOperationError extends Error {
+  override readonly name = 'UnsupportedOperationError'
 }

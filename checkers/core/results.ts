@@ -4,7 +4,7 @@
  * plain acknowledgement is rejected.
  */
 import { type History, NEMESIS, OK } from './history/history.ts'
-import { NotInModel, primitive, type RecordedOperation, show } from './model.ts'
+import { primitive, type RecordedOperation, show, UnsupportedOperationError } from './model.ts'
 
 /** Whether the result of an update is a plain acknowledgement: absent, the argument, true or "ok". */
 export const isAcknowledgement = (value: unknown, result: unknown): boolean =>
@@ -18,19 +18,19 @@ export const isAcknowledgement = (value: unknown, result: unknown): boolean =>
 export const isCasAcknowledgement = (pair: readonly unknown[], result: unknown): boolean =>
   isAcknowledgement(pair, result) || primitive(result) === primitive([pair[0], pair[1], pair[0]])
 
-export const describeOtherResult = (f: string, value: unknown, result: unknown): string =>
+export const describeUnexpectedResult = (f: string, value: unknown, result: unknown): string =>
   `${f} of ${show(primitive(value))} completed with ${show(primitive(result))}: expected the value of the invocation, or none`
 
-/** @throws NotInModel if an update succeeded with a result that the model would ignore */
+/** @throws UnsupportedOperationError if an update succeeded with a result that the model would ignore */
 export const requireAcknowledgement = ({ f, outcome, value, result }: RecordedOperation): void => {
   if (outcome === 'ok' && !isAcknowledgement(value, result))
-    throw new NotInModel(describeOtherResult(f, value, result))
+    throw new UnsupportedOperationError(describeUnexpectedResult(f, value, result))
 }
 
 /**
  * Like `requireAcknowledgement`, for every operation of a history whose `f` is in `names`. O(n).
  * @param isUnderstood accepts additional results
- * @throws NotInModel
+ * @throws UnsupportedOperationError
  */
 export const requireAcknowledgements = (
   history: History,
@@ -47,7 +47,9 @@ export const requireAcknowledgements = (
     if (isUnderstood?.(name, result)) continue
     const isCas = name === 'cas' && Array.isArray(given)
     if (isCas ? isCasAcknowledgement(given, result) : isAcknowledgement(given, result)) continue
-    throw new NotInModel(`operation ${index[start]}: ${describeOtherResult(name, given, result)}`)
+    throw new UnsupportedOperationError(
+      `operation ${index[start]}: ${describeUnexpectedResult(name, given, result)}`,
+    )
   }
 }
 

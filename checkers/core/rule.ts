@@ -33,7 +33,7 @@ export const withRules = <C extends Call = Call>(
 export const asMainRule = (rule: Rule): Rule => ({ ...rule, isMain: true })
 
 /** For the last rule of a checker: it gets every anomaly that no earlier rule describes. */
-export const ALL_OTHERS = (): boolean => true
+export const MATCH_ANY_ANOMALY = (): boolean => true
 
 /** Finds the rule that an anomaly breaks. */
 export const findBrokenRule = (
@@ -48,13 +48,13 @@ export const findBrokenRule = (
   )
 
 /** A situation that the checker counts itself, under this name in its statistics. */
-export const countedAs = (stat: string, text: string): Situation => ({
+export const situationFromStat = (stat: string, text: string): Situation => ({
   text,
   count: (_, stats) => Number(stats[stat] ?? 0),
 })
 
-/** Like `countedAs`, but the rule applies only if the checker reports that number. */
-export const countedIfPresent = (stat: string, text: string): Situation => ({
+/** Like `situationFromStat`, but the rule applies only if the checker reports that number. */
+export const situationFromOptionalStat = (stat: string, text: string): Situation => ({
   text,
   count: (_, stats) => (stats[stat] === undefined ? undefined : Number(stats[stat])),
 })

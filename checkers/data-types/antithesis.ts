@@ -5,7 +5,7 @@
  */
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import type { History, Operation } from '../core/history/history.ts'
-import { NotInModel } from '../core/model.ts'
+import { UnsupportedOperationError } from '../core/model.ts'
 import { withRules } from '../core/rule.ts'
 import { templateRules } from '../rules/invariants.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
@@ -59,7 +59,9 @@ const listEnded = (history: History, operations: readonly Operation[]): readonly
     const { node } = Object(invoke.value)
     const result = Object(completion!.value) as CommandResult
     if (typeof result.exitCode !== 'number')
-      throw new NotInModel(`operation ${invoke.index}: expected a result with an exitCode`)
+      throw new UnsupportedOperationError(
+        `operation ${invoke.index}: expected a result with an exitCode`,
+      )
     const wasHit = episodes.some(
       ({ targets, requestedAt, endedAt = Infinity }) =>
         targets.includes(node) && requestedAt <= completion!.time && invoke.time <= endedAt,
@@ -118,7 +120,9 @@ export const templateChecker: Checker = withRules(
       !Array.isArray(listing?.commands) ||
       !Array.isArray(listing.templates)
     )
-      throw new NotInModel('expected a list or a finish that returned the commands of a template')
+      throw new UnsupportedOperationError(
+        'expected a list or a finish that returned the commands of a template',
+      )
     const first = listing.first ? [{ ...listing.first, operation: listed }] : []
     const all = [...first, ...listEnded(history, operations)]
     const judged = all.filter(({ stopsFaults }) => !stopsFaults)

@@ -7,7 +7,7 @@
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import type { HistoryEvent } from '../core/history/history.ts'
 import { getOwnValue } from '../core/maps.ts'
-import { NotInModel } from '../core/model.ts'
+import { UnsupportedOperationError } from '../core/model.ts'
 import { withRules } from '../core/rule.ts'
 import { scriptRules } from '../rules/invariants.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
@@ -29,7 +29,9 @@ export const commandsChecker: Checker = withRules(
     for (const { invoke, completion, outcome } of history.operations()) {
       meter.step()
       if (invoke.f !== 'command')
-        throw new NotInModel(`operation ${invoke.index}: f ${invoke.f}: expected command`)
+        throw new UnsupportedOperationError(
+          `operation ${invoke.index}: f ${invoke.f}: expected command`,
+        )
       if (readCommand(invoke).expect === undefined) {
         if (outcome !== 'ok' && wrong.length === 0)
           failed ??= `operation ${invoke.index} (${completion?.error ?? 'no answer'})`
@@ -62,7 +64,9 @@ export const commandsChecker: Checker = withRules(
 
 const readCommand = ({ index, value }: HistoryEvent): Command => {
   if (typeof value === 'object' && value !== null) return value as Command
-  throw new NotInModel(`event ${index}: value ${format(value)}: expected {send, expect, answer}`)
+  throw new UnsupportedOperationError(
+    `event ${index}: value ${format(value)}: expected {send, expect, answer}`,
+  )
 }
 
 interface Difference {

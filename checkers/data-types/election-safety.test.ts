@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
-import { lines, restrictToOperations } from '../testing/histories.ts'
+import { parseHistoryLines, restrictToOperations } from '../testing/histories.ts'
 import { interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import { electionSafetyChecker } from './election-safety.ts'
@@ -15,7 +15,7 @@ const observeLeader = (process: number, value: unknown): string[] => [
   `${process} ok leader ${JSON.stringify(value)}`,
 ]
 const judge = (...text: readonly string[]): Verdict =>
-  electionSafetyChecker(lines(...text), unlimited)
+  electionSafetyChecker(parseHistoryLines(...text), unlimited)
 
 test('one leader per term is valid, even if it is observed repeatedly or late', () => {
   const text = [

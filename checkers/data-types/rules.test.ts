@@ -10,7 +10,7 @@ import directory from '../models/directory.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
 import { restrictToOperations } from '../testing/histories.ts'
 import { propertyRuns } from '../testing/runs.ts'
-import { typesOf } from '../testing/verdicts.ts'
+import { listAnomalyTypes } from '../testing/verdicts.ts'
 import { createDeliveryChecker } from './delivery.ts'
 import { createFileContentsChecker } from './file-contents.ts'
 import { createJobOutputChecker } from './job-output.ts'
@@ -40,8 +40,8 @@ const judge = (check: Checker, history: History): string => {
   const verdict = check(history, unlimited)
   if (verdict.valid !== false) return String(verdict.valid)
   for (const { type, ops } of verdict.anomalies)
-    expect(typesOf(check(restrictToOperations(history, ops), unlimited))).toContain(type)
-  return typesOf(verdict).join()
+    expect(listAnomalyTypes(check(restrictToOperations(history, ops), unlimited))).toContain(type)
+  return listAnomalyTypes(verdict).join()
 }
 const judgeSequence = (check: Checker, ...ops: readonly Op[]): string =>
   judge(check, inRounds(...ops.map((op) => [op])))

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { findDuplicateIds } from '../testing/basics.ts'
-import { lines, restrictToOperations } from '../testing/histories.ts'
+import { parseHistoryLines, restrictToOperations } from '../testing/histories.ts'
 import { interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import { uniqueIdsChecker } from './unique-ids.ts'
@@ -20,7 +20,7 @@ test('distinct IDs of any type are valid', () => {
     ...generate(0, ['n1', 1]),
     ...generate(0, 'a'),
   ]
-  expect(uniqueIdsChecker(lines(...text), unlimited)).toEqual({
+  expect(uniqueIdsChecker(parseHistoryLines(...text), unlimited)).toEqual({
     valid: true,
     stats: { attempted: 4, acknowledged: 4, duplicated: 0 },
   })
@@ -29,7 +29,7 @@ test('distinct IDs of any type are valid', () => {
 // Jepsen's own `unique-ids` docstring: all ok :generate operations must have distinct values.
 test('an ID that is returned repeatedly is a duplicate, and the proof has its first two operations', () => {
   const text = [...generate(0, 7), ...generate(1, 8), ...generate(2, 7), ...generate(3, 7)]
-  expect(uniqueIdsChecker(lines(...text), unlimited)).toMatchObject({
+  expect(uniqueIdsChecker(parseHistoryLines(...text), unlimited)).toMatchObject({
     valid: false,
     stats: { duplicated: 1, lowest: 7, highest: 8 },
     anomalies: [
@@ -59,7 +59,7 @@ describe('the verdict is unknown when', () => {
   }
   for (const [name, [text, reason]] of Object.entries(reasons))
     test(name, () => {
-      expect(uniqueIdsChecker(lines(...text), unlimited)).toMatchObject({
+      expect(uniqueIdsChecker(parseHistoryLines(...text), unlimited)).toMatchObject({
         valid: 'unknown',
         reason,
       })

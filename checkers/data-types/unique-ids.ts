@@ -5,7 +5,7 @@
 
 import type { Anomaly, Checker, CheckerPlugin, Stats } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, OK } from '../core/history/history.ts'
-import { NotInModel, type Primitive, primitive, show } from '../core/model.ts'
+import { type Primitive, primitive, show, UnsupportedOperationError } from '../core/model.ts'
 import { withRules } from '../core/rule.ts'
 import { idRules } from '../rules/invariants.ts'
 import {
@@ -33,7 +33,7 @@ export const uniqueIdsChecker: Checker = withRules(
       acknowledged++
       const id = primitive(value.at(position))
       if (id === null)
-        throw new NotInModel(
+        throw new UnsupportedOperationError(
           `operation ${index[partner[position]!]}: generate completed without an id`,
         )
       const first = firstReturnedAt.get(id)

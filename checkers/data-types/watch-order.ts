@@ -9,7 +9,7 @@
 
 import type { CheckerPlugin } from '../core/checker.ts'
 import type { Key } from '../core/history/history.ts'
-import { countedAs, type Rule, withRules } from '../core/rule.ts'
+import { type Rule, situationFromStat, withRules } from '../core/rule.ts'
 import { defineRuleChecker, type KeyOperation } from '../shared/rules.ts'
 
 export interface WatchedRead {
@@ -29,7 +29,7 @@ const rule: Rule = {
   says: 'a watch fires before its client can read the new value',
   broken: 'let a client read a new value before its watch had fired',
   source: 'Hunt et al. 2010',
-  situation: countedAs('changes', 'a read of a new value by a client that had set a watch'),
+  situation: situationFromStat('changes', 'a read of a new value by a client that had set a watch'),
   isMain: true,
 }
 

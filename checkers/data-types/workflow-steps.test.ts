@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { propertyRuns } from '../testing/runs.ts'
-import { typesOf } from '../testing/verdicts.ts'
+import { listAnomalyTypes } from '../testing/verdicts.ts'
 import { createWorkflowStepsChecker, type StepRun } from './workflow-steps.ts'
 
 const GRACE_MS = 5000
@@ -48,7 +48,7 @@ const absent = { state: 'unknown', runs: [] }
 
 const judge = (...parts: readonly Events[]): string => {
   const verdict = createWorkflowStepsChecker(GRACE_MS)(History.from(parts.flat()), unlimited)
-  return verdict.valid === false ? typesOf(verdict).join() : String(verdict.valid)
+  return verdict.valid === false ? listAnomalyTypes(verdict).join() : String(verdict.valid)
 }
 
 describe('a workflow that still runs after the grace period', () => {

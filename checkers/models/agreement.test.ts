@@ -14,7 +14,7 @@ import {
   withInitialStates,
 } from '../testing/histories.ts'
 import { assertWithCoverage, propertyRuns } from '../testing/runs.ts'
-import { collectionSubjects } from '../testing/subjects-collections.ts'
+import { collectionDataTypes } from '../testing/subjects-collections.ts'
 
 const numRuns = propertyRuns(400)
 
@@ -28,7 +28,7 @@ const histories = <S>(subject: TestedDataType<S>, maxOperations: number) =>
   )
 
 describe('the checker agrees with brute force on random histories of a', () => {
-  for (const subject of collectionSubjects)
+  for (const subject of collectionDataTypes)
     test(subject.model.name, () => {
       const seen = { true: 0, false: 0 }
       assertWithCoverage(
@@ -67,7 +67,7 @@ const mayExplain = (model: Model, cause: ParsedOperation, effect: ParsedOperatio
   model.explains!(cause.op, effect.op)
 
 describe('a linearizable history stays linearizable when operations are dropped along with their dependents, for a', () => {
-  for (const subject of collectionSubjects)
+  for (const subject of collectionDataTypes)
     test(subject.model.name, () => {
       let cut = 0
       assertWithCoverage(
@@ -88,7 +88,7 @@ describe('a linearizable history stays linearizable when operations are dropped 
 })
 
 describe('a proof becomes linearizable without any independent operation or group of dependent operations, for the model', () => {
-  for (const subject of collectionSubjects)
+  for (const subject of collectionDataTypes)
     test(subject.model.name, () => {
       let proofs = 0
       assertWithCoverage(
@@ -118,7 +118,7 @@ describe('a proof becomes linearizable without any independent operation or grou
 })
 
 describe('a linearizable history stays linearizable when entire groups (Model.group) are dropped, for a', () => {
-  for (const subject of collectionSubjects.filter(({ model }) => model.group))
+  for (const subject of collectionDataTypes.filter(({ model }) => model.group))
     test(subject.model.name, () => {
       fc.assert(
         fc.property(histories(subject, 6), fc.nat(7), ({ history, model }, pick) => {
@@ -136,7 +136,7 @@ describe('a linearizable history stays linearizable when entire groups (Model.gr
 })
 
 describe('the model accepts every sequential run of a correct', () => {
-  for (const { model, ...subject } of collectionSubjects)
+  for (const { model, ...subject } of collectionDataTypes)
     test(model.name, () => {
       fc.assert(
         fc.property(fc.array(subject.call, { maxLength: 60 }), (calls) => {

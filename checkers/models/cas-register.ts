@@ -6,16 +6,16 @@
 import {
   type Model,
   type ModelSettings,
-  NotInModel,
   type Primitive,
   primitive,
   type RecordedOperation,
   show,
   tag,
+  UnsupportedOperationError,
 } from '../core/model.ts'
 import {
   describeDeleteArgument,
-  describeOtherResult,
+  describeUnexpectedResult,
   isCasAcknowledgement,
   requireAcknowledgement,
 } from '../core/results.ts'
@@ -60,17 +60,21 @@ const readOperation = (
   if (f === 'read') return outcome === 'ok' ? { f: 'read', value: primitive(result) } : undefined
   if (f === 'write' || f === 'delete') {
     if (f === 'delete' && primitive(value) !== null)
-      throw new NotInModel(describeDeleteArgument(value))
+      throw new UnsupportedOperationError(describeDeleteArgument(value))
     requireAcknowledgement(recorded)
     return outcome === 'fail' ? undefined : { f: 'write', value: primitive(value) }
   }
   if (f !== 'cas')
-    throw new NotInModel(`f ${JSON.stringify(f)}: expected read, write, cas or delete`)
+    throw new UnsupportedOperationError(
+      `f ${JSON.stringify(f)}: expected read, write, cas or delete`,
+    )
   if (!Array.isArray(value) || value.length < 2)
-    throw new NotInModel(`cas of ${JSON.stringify(value) ?? 'nothing'}: expected [from, to]`)
+    throw new UnsupportedOperationError(
+      `cas of ${JSON.stringify(value) ?? 'nothing'}: expected [from, to]`,
+    )
   const pair: Pair = [primitive(value[0]), primitive(value[1])]
   if (outcome === 'ok' && !isCasAcknowledgement(value, result))
-    throw new NotInModel(describeOtherResult(f, value, result))
+    throw new UnsupportedOperationError(describeUnexpectedResult(f, value, result))
   if (outcome !== 'fail') return { f: 'cas', from: pair[0], to: pair[1] }
   if (recorded.error || failedCas === 'drop') return undefined
   return Array.isArray(result) && result.length >= 3

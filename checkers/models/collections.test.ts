@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { Model } from '../core/model.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
-import { lines } from '../testing/histories.ts'
+import { parseHistoryLines } from '../testing/histories.ts'
 import priorityQueue from './priority-queue.ts'
 import queue from './queue.ts'
 import set from './set.ts'
@@ -293,6 +293,6 @@ for (const [source, cases] of Object.entries({
   describe(source, () => {
     for (const { claim, model, valid, text } of cases)
       test(`${model.name}: ${claim}`, () => {
-        expect(linearizable(model)(lines(...text), unlimited).valid).toBe(valid)
+        expect(linearizable(model)(parseHistoryLines(...text), unlimited).valid).toBe(valid)
       })
   })

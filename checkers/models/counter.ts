@@ -5,8 +5,8 @@
 import {
   type Model,
   type ModelSettings,
-  NotInModel,
   type RecordedOperation,
+  UnsupportedOperationError,
 } from '../core/model.ts'
 import { requireAcknowledgement } from '../core/results.ts'
 
@@ -46,7 +46,7 @@ const readOperation = (recorded: RecordedOperation): CounterOp | undefined => {
   if (f === 'read') return outcome === 'ok' ? { f, sum: parseInteger(result) } : undefined
   const sign = f === 'decrement' ? -1 : 1
   if (f !== 'add' && f !== 'increment' && f !== 'decrement' && f !== 'add-and-get')
-    throw new NotInModel(
+    throw new UnsupportedOperationError(
       `f ${JSON.stringify(f)}: expected add, increment, decrement, add-and-get or read`,
     )
   if (outcome === 'fail') return undefined
@@ -61,7 +61,7 @@ const readOperation = (recorded: RecordedOperation): CounterOp | undefined => {
 const parseInteger = (value: unknown): number => {
   // Adding 0 turns -0 into 0.
   if (typeof value === 'number' && Number.isSafeInteger(value)) return value + 0
-  throw new NotInModel(`value ${JSON.stringify(value)}: expected a whole number`)
+  throw new UnsupportedOperationError(`value ${JSON.stringify(value)}: expected a whole number`)
 }
 
 export default configure()

@@ -3,7 +3,7 @@
  * even if the file does not exist.
  */
 import type { Key } from '../core/history/history.ts'
-import { type Model, NotInModel, type RecordedOperation } from '../core/model.ts'
+import { type Model, type RecordedOperation, UnsupportedOperationError } from '../core/model.ts'
 import { requireAcknowledgement } from '../core/results.ts'
 
 /** Maps each path to its file number. */
@@ -38,16 +38,18 @@ const readOperation = (recorded: RecordedOperation): DirectoryOp | undefined => 
   if (f === 'list')
     return outcome === 'ok' ? { f, names: formatNames((result ?? {}) as Names) } : undefined
   if (f !== 'create' && f !== 'rename' && f !== 'delete')
-    throw new NotInModel(`f ${JSON.stringify(f)}: expected create, rename, delete or list`)
+    throw new UnsupportedOperationError(
+      `f ${JSON.stringify(f)}: expected create, rename, delete or list`,
+    )
   requireAcknowledgement(recorded)
   if (f === 'delete') {
     if (typeof value !== 'string')
-      throw new NotInModel(`value ${JSON.stringify(value)}: expected a path`)
+      throw new UnsupportedOperationError(`value ${JSON.stringify(value)}: expected a path`)
     if (outcome !== 'fail') return { f, path: value }
     return error ? undefined : { f: 'miss', path: value }
   }
   if (!Array.isArray(value) || value.length !== 2)
-    throw new NotInModel(
+    throw new UnsupportedOperationError(
       `value ${JSON.stringify(value)}: expected [path, ${f === 'create' ? 'file' : 'new path'}]`,
     )
   const [path, other] = value

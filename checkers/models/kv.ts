@@ -2,9 +2,9 @@
 import {
   type Model,
   type ModelSettings,
-  NotInModel,
   type RecordedOperation,
   show,
+  UnsupportedOperationError,
 } from '../core/model.ts'
 import { describeDeleteArgument, requireAcknowledgement } from '../core/results.ts'
 
@@ -49,9 +49,11 @@ const readOperation = (recorded: RecordedOperation): KvOp | undefined => {
   const { f, outcome } = recorded
   if (f === 'get') return outcome === 'ok' ? { f, text: readText(recorded.result) } : undefined
   if (f !== 'put' && f !== 'append' && f !== 'delete')
-    throw new NotInModel(`f ${JSON.stringify(f)}: expected get, put, append or delete`)
+    throw new UnsupportedOperationError(
+      `f ${JSON.stringify(f)}: expected get, put, append or delete`,
+    )
   if (f === 'delete' && (recorded.value ?? '') !== '')
-    throw new NotInModel(describeDeleteArgument(recorded.value))
+    throw new UnsupportedOperationError(describeDeleteArgument(recorded.value))
   requireAcknowledgement(recorded)
   if (outcome === 'fail') return undefined
   return { f: f === 'append' ? f : 'put', text: readText(recorded.value) }
@@ -60,7 +62,7 @@ const readOperation = (recorded: RecordedOperation): KvOp | undefined => {
 const readText = (value: unknown): string => {
   if (value === undefined || value === null) return ''
   if (typeof value === 'string') return value
-  throw new NotInModel(`value ${JSON.stringify(value)}: expected a string or null`)
+  throw new UnsupportedOperationError(`value ${JSON.stringify(value)}: expected a string or null`)
 }
 
 export default configure()

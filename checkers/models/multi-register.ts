@@ -9,12 +9,12 @@ import { getOwnValue } from '../core/maps.ts'
 import {
   type Model,
   type ModelSettings,
-  NotInModel,
   type Primitive,
   primitive,
   type RecordedOperation,
   show,
   tag,
+  UnsupportedOperationError,
 } from '../core/model.ts'
 import { describeDeleteArgument } from '../core/results.ts'
 import { type CanonicalMap, CanonicalMaps, EMPTY_MAP } from './shared/canonical-maps.ts'
@@ -90,7 +90,7 @@ const readOperation = ({
   value,
   result,
 }: RecordedOperation): MultiRegisterOp | undefined => {
-  if (f !== 'txn') throw new NotInModel(`f ${JSON.stringify(f)}: expected txn`)
+  if (f !== 'txn') throw new UnsupportedOperationError(`f ${JSON.stringify(f)}: expected txn`)
   if (outcome === 'fail') return undefined
   const invoked = readAccesses(value)
   if (outcome === 'info') return createOperation(invoked.filter((access) => access.f === 'w'))
@@ -104,7 +104,7 @@ const readOperation = ({
         (kind === 'r' || now === invoked[at]!.value),
     )
   if (same) return createOperation(completed)
-  throw new NotInModel(
+  throw new UnsupportedOperationError(
     `txn ${JSON.stringify(value)} completed with ${JSON.stringify(result)}: expected the same list`,
   )
 }
@@ -119,14 +119,18 @@ const kinds: Readonly<Record<string, 'r' | 'w'>> = {
 
 const readAccesses = (value: unknown): Access[] => {
   if (!Array.isArray(value))
-    throw new NotInModel(`txn of ${JSON.stringify(value)}: expected a list of reads and writes`)
+    throw new UnsupportedOperationError(
+      `txn of ${JSON.stringify(value)}: expected a list of reads and writes`,
+    )
   return value.map((access: unknown) => {
     const kind = Array.isArray(access) ? getOwnValue(kinds, String(access[0])) : undefined
     if (kind === undefined)
-      throw new NotInModel(`${JSON.stringify(access)}: expected ["r", register, value] or ["w", …]`)
+      throw new UnsupportedOperationError(
+        `${JSON.stringify(access)}: expected ["r", register, value] or ["w", …]`,
+      )
     const [name, register, written] = access as readonly unknown[]
     if (name === 'delete' && primitive(written) !== null)
-      throw new NotInModel(describeDeleteArgument(written))
+      throw new UnsupportedOperationError(describeDeleteArgument(written))
     return { f: kind, register: primitive(register), value: primitive(written) }
   })
 }

@@ -2,7 +2,7 @@
  * A mutex as in Knossos: `acquire` succeeds when it is free, and any process may `release` it when it is held. Use the
  * `lock` model to track the holder.
  */
-import { type Model, type ModelSettings, NotInModel } from '../core/model.ts'
+import { type Model, type ModelSettings, UnsupportedOperationError } from '../core/model.ts'
 
 export type MutexOp = 'acquire' | 'release'
 
@@ -16,7 +16,7 @@ export const configure = (settings: ModelSettings = {}): Model<boolean, MutexOp>
     // A result of false means that the request was refused.
     const isRefused = outcome === 'fail' || (outcome === 'ok' && result === false)
     if (f === 'acquire' || f === 'release') return isRefused ? undefined : f
-    throw new NotInModel(`f ${JSON.stringify(f)}: expected acquire or release`)
+    throw new UnsupportedOperationError(`f ${JSON.stringify(f)}: expected acquire or release`)
   },
   step: (held, op) => (held === (op === 'acquire') ? undefined : !held),
   pure: () => false,
@@ -29,7 +29,9 @@ export const configure = (settings: ModelSettings = {}): Model<boolean, MutexOp>
 
 const readHeld = (initial: unknown): boolean => {
   if (typeof initial === 'boolean') return initial
-  throw new NotInModel(`initial state ${JSON.stringify(initial)}: expected true where it is held`)
+  throw new UnsupportedOperationError(
+    `initial state ${JSON.stringify(initial)}: expected true where it is held`,
+  )
 }
 
 export default configure()

@@ -3,7 +3,7 @@ import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
 import { configureModel, type Model } from '../core/model.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
-import { lines } from '../testing/histories.ts'
+import { parseHistoryLines } from '../testing/histories.ts'
 import casRegister from './cas-register.ts'
 import counter, { configure as counterFrom } from './counter.ts'
 import kv from './kv.ts'
@@ -17,7 +17,7 @@ import set from './set.ts'
 import stack from './stack.ts'
 
 const judge = (model: Model, ...text: readonly string[]) =>
-  linearizable(model)(lines(...text), unlimited).valid
+  linearizable(model)(parseHistoryLines(...text), unlimited).valid
 
 describe('a counter', () => {
   test('may be read between two concurrent increments', () => {

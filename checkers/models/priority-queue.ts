@@ -1,5 +1,5 @@
 /** A priority queue of numbers with `insert`, `extract-min` and `peek`. An extraction returns null if the queue is empty. */
-import { NotInModel } from '../core/model.ts'
+import { UnsupportedOperationError } from '../core/model.ts'
 import { type CanonicalMap, CanonicalMaps, EMPTY_MAP } from './shared/canonical-maps.ts'
 import { createCollectionModel } from './shared/collection-model.ts'
 import type { CollectionOp } from './shared/collection-op.ts'
@@ -26,7 +26,7 @@ const step = (state: PriorityQueueState, op: CollectionOp): PriorityQueueState |
 
 const readNumber = (value: unknown): number => {
   if (typeof value === 'number') return value
-  throw new NotInModel(`element ${JSON.stringify(value)}: expected a number`)
+  throw new UnsupportedOperationError(`element ${JSON.stringify(value)}: expected a number`)
 }
 
 export const configure = createCollectionModel<PriorityQueueState>({

@@ -5,12 +5,12 @@
 import {
   type Model,
   type ModelSettings,
-  NotInModel,
   type Primitive,
   primitive,
   type RecordedOperation,
   show,
   tag,
+  UnsupportedOperationError,
 } from '../core/model.ts'
 import { requireAcknowledgement } from '../core/results.ts'
 import { type CanonicalMap, CanonicalMaps, EMPTY_MAP } from './shared/canonical-maps.ts'
@@ -44,12 +44,16 @@ const readOperation = (recorded: RecordedOperation): SetOp | undefined => {
     case 'read':
       if (outcome !== 'ok') return undefined
       if (Array.isArray(result)) return { f, elements: new Set(result.map(primitive)) }
-      throw new NotInModel(`read of ${JSON.stringify(result)}: expected a list of elements`)
+      throw new UnsupportedOperationError(
+        `read of ${JSON.stringify(result)}: expected a list of elements`,
+      )
     case 'contains':
       if (outcome !== 'ok') return undefined
       if (typeof result === 'boolean')
         return { f, value: primitive(value), answer: result, by: 'contains' }
-      throw new NotInModel(`contains answered ${JSON.stringify(result)}: expected true or false`)
+      throw new UnsupportedOperationError(
+        `contains answered ${JSON.stringify(result)}: expected true or false`,
+      )
     case 'add':
     case 'remove': {
       if (outcome === 'fail') return undefined
@@ -63,7 +67,9 @@ const readOperation = (recorded: RecordedOperation): SetOp | undefined => {
         : { f, value: element, present: isChanged }
     }
   }
-  throw new NotInModel(`f ${JSON.stringify(f)}: expected add, remove, contains or read`)
+  throw new UnsupportedOperationError(
+    `f ${JSON.stringify(f)}: expected add, remove, contains or read`,
+  )
 }
 
 const step = (state: SetState, op: SetOp): SetState | undefined => {

@@ -6,7 +6,7 @@ import { createCounterChecker } from '../data-types/counter/index.ts'
 import { createSetChecker } from '../data-types/set/index.ts'
 import { totalQueueChecker } from '../data-types/total-queue/index.ts'
 import { linearizable } from '../strong-consistency/linearizable/index.ts'
-import { lines } from '../testing/histories.ts'
+import { parseHistoryLines } from '../testing/histories.ts'
 import casRegister from './cas-register.ts'
 import counter from './counter.ts'
 import directory from './directory.ts'
@@ -27,7 +27,7 @@ const judge = (check: Checker, ...operations: readonly string[]) => {
       `0 ok ${result === undefined ? call : `${call!.split(' ')[0]} ${result}`}`,
     ]
   })
-  return check(lines(...events), unlimited)
+  return check(parseHistoryLines(...events), unlimited)
 }
 
 /** The register model without its columnar fast path, so that the checker uses the general search. */

@@ -1,6 +1,6 @@
 /** The rules of sets, queues, counters and replicas that converge. */
 import type { Anomaly, Stats } from '../core/checker.ts'
-import { countedAs, defineRules, type Rule } from '../core/rule.ts'
+import { defineRules, type Rule, situationFromStat } from '../core/rule.ts'
 import { formatCount, pluralize } from '../shared/format.ts'
 import { ifInvoked, operations, readsAfterWrite, readsOfReplicas } from './situations.ts'
 
@@ -14,7 +14,7 @@ const describeLoss =
     return `lost ${formatCount(Number(lost))}${all} acknowledged ${updates} to${ofObject}`
   }
 
-const anyRead = countedAs('reads', 'a read that succeeded')
+const anyRead = situationFromStat('reads', 'a read that succeeded')
 
 const divergence: Omit<Rule, 'name' | 'source'> = {
   says: 'once writes have stopped, all replicas agree',
@@ -28,7 +28,7 @@ export const setRules = defineRules(
     lost: {
       says: 'every acknowledged element is in the set at the end',
       broken: describeLoss('adds', ' a set'),
-      situation: countedAs('acknowledged', 'an acknowledged add'),
+      situation: situationFromStat('acknowledged', 'an acknowledged add'),
       isMain: true,
     },
     divergence: { ...divergence, source: 'Vogels 2009' },
@@ -66,7 +66,7 @@ export const setRules = defineRules(
   },
 )
 
-const dequeues = countedAs('dequeued', 'a dequeue that returned an element')
+const dequeues = situationFromStat('dequeued', 'a dequeue that returned an element')
 
 export const queueRules = defineRules(
   { source: "Jepsen's total-queue checker", isOfModel: true },
@@ -74,7 +74,7 @@ export const queueRules = defineRules(
     lost: {
       says: 'every acknowledged element comes out of the queue',
       broken: describeLoss('enqueues', ' a queue'),
-      situation: countedAs('acknowledged', 'an acknowledged enqueue'),
+      situation: situationFromStat('acknowledged', 'an acknowledged enqueue'),
       isMain: true,
     },
     phantom: {
@@ -115,7 +115,7 @@ export const convergenceRules = defineRules(
     lost: {
       says: 'the final state includes every acknowledged update',
       broken: 'lost acknowledged updates',
-      situation: countedAs('acknowledged', 'an acknowledged update'),
+      situation: situationFromStat('acknowledged', 'an acknowledged update'),
       isMain: true,
     },
     resurrected: {
@@ -155,23 +155,23 @@ export const crdtRules = defineRules(
     undelivered: {
       says: 'every acknowledged update reaches every replica',
       broken: 'never delivered an acknowledged update to a replica',
-      situation: countedAs('updates', 'an update'),
+      situation: situationFromStat('updates', 'an update'),
       isMain: true,
     },
     'wrong-state': {
       says: 'the state of a replica follows from its updates',
       broken: 'has a state that does not follow from its updates',
-      situation: countedAs('judgedStates', 'a read that named its updates'),
+      situation: situationFromStat('judgedStates', 'a read that named its updates'),
     },
     'reversed-timestamps': {
       says: 'a later write of a last-writer-wins type gets a later timestamp',
       broken: 'gave a write an earlier timestamp than one that it had to replace',
-      situation: countedAs('updates', 'an update'),
+      situation: situationFromStat('updates', 'an update'),
     },
     'wrong-observation': {
       says: 'an update replaces exactly the earlier updates that its replica has',
       broken: 'let an update replace the wrong earlier updates',
-      situation: countedAs('updates', 'an update'),
+      situation: situationFromStat('updates', 'an update'),
     },
   },
 )

@@ -1,6 +1,6 @@
 /** The rules of locks, elections, IDs, banks, files, predicates and scripted commands. */
-import { countedAs, countedIfPresent, defineRules } from '../core/rule.ts'
-import { conflicts, operations, overlaps, readsAfterFailure } from './situations.ts'
+import { defineRules, situationFromOptionalStat, situationFromStat } from '../core/rule.ts'
+import { operations, overlappingWrites, overlaps, readsAfterFailure } from './situations.ts'
 
 export const lockRules = defineRules(
   { source: 'Kleppmann 2016' },
@@ -8,7 +8,7 @@ export const lockRules = defineRules(
     'two-holders': {
       says: 'a lock has one holder at a time',
       broken: 'gave one lock to two clients at once',
-      situation: countedAs('contended', 'two clients that wanted one lock'),
+      situation: situationFromStat('contended', 'two clients that wanted one lock'),
       isMain: true,
       isOfModel: true,
     },
@@ -24,7 +24,7 @@ export const lockRules = defineRules(
       says: 'a lock becomes free after its holder has released it or died',
       broken: 'kept a lock taken although nobody held it',
       source: 'Gray and Cheriton 1989',
-      situation: countedIfPresent('takenOver', 'an acquire after the holder had died'),
+      situation: situationFromOptionalStat('takenOver', 'an acquire after the holder had died'),
     },
   },
 )
@@ -44,7 +44,7 @@ export const electionRules = defineRules(
     'no-agreed-leader': {
       says: 'once all faults are healed, the nodes agree on a leader',
       broken: 'has nodes that never agreed on a leader',
-      situation: countedAs('answers', 'an answer after the last fault'),
+      situation: situationFromStat('answers', 'an answer after the last fault'),
     },
   },
 )
@@ -64,7 +64,7 @@ export const idRules = defineRules(
   },
 )
 
-const balances = countedAs('reads', 'a read of the balances')
+const balances = situationFromStat('reads', 'a read of the balances')
 
 export const bankRules = defineRules(
   { source: "Jepsen's bank test", isOfModel: true },
@@ -83,7 +83,10 @@ export const bankRules = defineRules(
     'wrong-total': {
       says: 'the balances always add up to the same total',
       broken: 'showed balances that do not add up to the total',
-      situation: { ...conflicts, text: 'a transfer that overlapped a read or another transfer' },
+      situation: {
+        ...overlappingWrites,
+        text: 'a transfer that overlapped a read or another transfer',
+      },
       isMain: true,
     },
     'negative-value': {
@@ -102,7 +105,7 @@ export const bankRules = defineRules(
   },
 )
 
-const fileReads = countedAs('reads', 'a read of a file')
+const fileReads = situationFromStat('reads', 'a read of a file')
 
 export const fileRules = defineRules(
   { source: 'Ghemawat, Gobioff and Leung 2003', isOfModel: true },
@@ -169,7 +172,7 @@ export const templateRules = defineRules(
     'command-failed': {
       says: 'each command of the template exits with 0',
       broken: 'failed a command of its test template',
-      situation: countedAs('tested', 'a driver or a final check that ran to its end'),
+      situation: situationFromStat('tested', 'a driver or a final check that ran to its end'),
       isMain: true,
     },
   },
@@ -181,7 +184,7 @@ export const scriptRules = defineRules(
     'unexpected-answer': {
       says: 'each command gets the answer that the plan expects',
       broken: 'gave another answer than the plan expects',
-      situation: countedAs('compared', 'a command with an expected answer'),
+      situation: situationFromStat('compared', 'a command with an expected answer'),
     },
   },
 )

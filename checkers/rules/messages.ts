@@ -2,11 +2,11 @@
 
 import type { Anomaly } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
-import { countedAs, defineRules, type Situation } from '../core/rule.ts'
+import { defineRules, type Situation, situationFromStat } from '../core/rule.ts'
 import { countAccesses, ifInvoked, operations } from './situations.ts'
 
-const polled = countedAs('polled', 'a message that a poll returned')
-const sends = countedAs('acknowledged', 'an acknowledged message')
+const polled = situationFromStat('polled', 'a message that a poll returned')
+const sends = situationFromStat('acknowledged', 'an acknowledged message')
 
 export const logRules = defineRules(
   { source: "Jepsen's analysis of Redpanda 21.10.1", isOfModel: true },
@@ -78,8 +78,8 @@ export const logRules = defineRules(
   },
 )
 
-const broadcasts = countedAs('acknowledged', 'an acknowledged broadcast')
-const deliveries = countedAs('reads', 'a read of the delivered messages')
+const broadcasts = situationFromStat('acknowledged', 'an acknowledged broadcast')
+const deliveries = situationFromStat('reads', 'a read of the delivered messages')
 
 const laterBroadcasts: Situation = {
   text: 'a broadcast after another one',
@@ -137,7 +137,7 @@ export const broadcastRules = defineRules(
   },
 )
 
-const reported = countedAs('reported', 'a change that a watch reported')
+const reported = situationFromStat('reported', 'a change that a watch reported')
 
 /** Whether a watch missed a change at exactly the revision up to which a client has compacted. */
 const missesCompactedRevision = ({ type, ops }: Anomaly, history: History): boolean => {
@@ -166,7 +166,7 @@ export const watchRules = defineRules(
     'split-transaction': {
       says: 'a watch reports the changes of a transaction together',
       broken: 'reported a part of a transaction',
-      situation: countedAs('transactions', 'a write that changed several keys'),
+      situation: situationFromStat('transactions', 'a write that changed several keys'),
     },
     'before-start': {
       says: 'a watch reports nothing before the requested revision',
@@ -176,7 +176,7 @@ export const watchRules = defineRules(
     'after-progress': {
       says: 'a progress notice comes after all changes up to its revision, and does not go back',
       broken: 'sent a wrong progress notice',
-      situation: countedAs('progressNotices', 'a progress notice (--option progress=yes)'),
+      situation: situationFromStat('progressNotices', 'a progress notice (--option progress=yes)'),
       anomalies: ['after-progress', 'nonmonotonic-progress'],
     },
     phantom: {
@@ -208,7 +208,7 @@ export const watchRules = defineRules(
     undelivered: {
       says: 'an open watch reports every write in time',
       broken: 'never reported a write to an open watch',
-      situation: countedAs('writes', 'an acknowledged write'),
+      situation: situationFromStat('writes', 'an acknowledged write'),
     },
     unreadable: {
       says: 'a read is at least as recent as what a watch has reported',
@@ -219,7 +219,7 @@ export const watchRules = defineRules(
   },
 )
 
-const commits = countedAs('committed', 'a committed change')
+const commits = situationFromStat('committed', 'a committed change')
 
 export const deliveryRules = defineRules(
   { source: 'Richardson 2018, on the transactional outbox' },
@@ -227,7 +227,7 @@ export const deliveryRules = defineRules(
     phantom: {
       says: 'a change that was rolled back is neither committed nor delivered',
       broken: 'committed or delivered a change whose transaction had not committed',
-      situation: countedAs('failed', 'a transaction that rolled back or failed'),
+      situation: situationFromStat('failed', 'a transaction that rolled back or failed'),
     },
     lost: {
       says: 'a committed change stays committed',

@@ -3,22 +3,28 @@
 import type { Anomaly } from '../core/checker.ts'
 import type { History, Operation } from '../core/history/history.ts'
 import type { Model } from '../core/model.ts'
-import { ALL_OTHERS, asMainRule, defineRules, type Rule, type Situation } from '../core/rule.ts'
+import {
+  asMainRule,
+  defineRules,
+  MATCH_ANY_ANOMALY,
+  type Rule,
+  type Situation,
+} from '../core/rule.ts'
 import { isAnswered } from '../shared/answered.ts'
 import { pluralize } from '../shared/format.ts'
 import {
-  conflicts,
   countAccesses,
   ifInvoked,
   listAccesses,
   operations,
+  overlappingWrites,
   reads,
   readsAfterDependentWrite,
   readsAfterOwnWrite,
   readsAfterTwoWrites,
   readsAfterWrite,
   repeatedReads,
-  successes,
+  successfulOperations,
 } from './situations.ts'
 
 /** A longer proof was not minimized, so its operations do not show which rule broke. */
@@ -124,28 +130,28 @@ export const objectRules = defineRules(
     'wrong-result': {
       says: 'an operation returns what the operations before it imply',
       broken: describeNoOrder,
-      situation: successes,
+      situation: successfulOperations,
       anomalies: byProof(isSequential),
     },
     linearizable: {
       says: 'operations that overlap take effect one after the other, each at one moment',
       broken: describeNoOrder,
-      situation: conflicts,
-      anomalies: ALL_OTHERS,
+      situation: overlappingWrites,
+      anomalies: MATCH_ANY_ANOMALY,
     },
     sequential: {
       says: 'all operations fit into one order that keeps the order of each client',
       broken: 'is not sequentially consistent: the clients saw no common order of the operations',
       source: 'Lamport 1979',
-      situation: successes,
-      anomalies: ALL_OTHERS,
+      situation: successfulOperations,
+      anomalies: MATCH_ANY_ANOMALY,
     },
     'too-stale': {
       says: 'a read is not staler than the configured limit',
       broken: 'answered a read with a value that was staler than allowed',
       source: 'Aiyer, Alvisi and Bazzi 2005; Golab, Li and Shah 2011',
       situation: readsAfterWrite,
-      anomalies: ALL_OTHERS,
+      anomalies: MATCH_ANY_ANOMALY,
     },
   },
 )
@@ -186,14 +192,14 @@ export const sessionRules = defineRules(
         'is not causally consistent: a client saw writes in an order that causality rules out',
       source: 'Bouajjani, Enea, Guerraoui and Hamza 2017',
       situation: readsAfterWrite,
-      anomalies: ALL_OTHERS,
+      anomalies: MATCH_ANY_ANOMALY,
     },
     'consistent-prefix': {
       says: 'every read shows a prefix of one order of all writes',
       broken: 'showed states that are no prefixes of one order of the writes',
       source: 'Terry 2013',
       situation: readsAfterTwoWrites,
-      anomalies: ALL_OTHERS,
+      anomalies: MATCH_ANY_ANOMALY,
     },
   },
 )

@@ -1,7 +1,7 @@
 /** The rules that apply to a run whatever its workload: the nodes stay up, answer in the right form, recover, and meet their goals. */
 import type { Anomaly } from '../core/checker.ts'
-import { ALL_OTHERS, defineRules } from '../core/rule.ts'
-import { successes } from './situations.ts'
+import { defineRules, MATCH_ANY_ANOMALY } from '../core/rule.ts'
+import { successfulOperations } from './situations.ts'
 
 /** The details are in the headline, because no table of operations shows them. */
 const withSummary =
@@ -18,12 +18,12 @@ export const runRules = defineRules(
     crash: {
       says: 'no node crashes',
       broken: withSummary('crashed'),
-      situation: successes,
+      situation: successfulOperations,
     },
     'malformed-answer': {
       says: 'every answer has the form of its data type',
       broken: withSummary('answered garbage'),
-      situation: successes,
+      situation: successfulOperations,
     },
     'protocol-error': {
       says: 'a program prints only valid messages',
@@ -44,26 +44,26 @@ export const runRules = defineRules(
           ? 'exchanged messages without end'
           : `stopped serving ${node === undefined ? 'some or all of its clients' : `the clients of ${node}`}`,
       source: 'Alpern and Schneider 1985',
-      situation: successes,
-      anomalies: ALL_OTHERS,
+      situation: successfulOperations,
+      anomalies: MATCH_ANY_ANOMALY,
     },
     'too-slow': {
       says: 'the latency is within its limit',
       broken: 'was slower than its limit allows',
       source: '--expect-latency',
-      situation: successes,
+      situation: successfulOperations,
     },
     'too-many-messages': {
       says: 'the number of messages per operation is within its limit',
       broken: 'sent more messages than its limit allows',
       source: '--expect-messages-per-op',
-      situation: successes,
+      situation: successfulOperations,
     },
     unavailable: {
       says: 'the share of answered operations is within its limit',
       broken: 'answered too few operations',
       source: '--expect-availability',
-      situation: successes,
+      situation: successfulOperations,
     },
   },
 )

@@ -18,7 +18,7 @@ const MAX_RIVALS = 16
 const READS: ReadonlySet<string> = new Set(['read', 'list', 'scan', 'poll'])
 
 /** An operation whose outcome is certain. */
-export interface Access {
+export interface DefiniteOperation {
   readonly f: string
   readonly process: number
   readonly isOk: boolean
@@ -32,7 +32,7 @@ export interface Access {
   readonly readsAgain: boolean
 }
 
-const readAccess = ({ columns, fs }: History, start: number): Access => {
+const readAccess = ({ columns, fs }: History, start: number): DefiniteOperation => {
   const [f, key, end] = [fs[columns.f[start]!]!, columns.key[start]!, columns.partner[start]!]
   const value = f === 'txn' ? columns.value.at(start) : undefined
   const steps = Array.isArray(value)
@@ -50,13 +50,13 @@ const readAccess = ({ columns, fs }: History, start: number): Access => {
   return { f, process, isOk, start, end, reads, writes, readsAgain }
 }
 
-const accessesByHistory = new WeakMap<History, readonly Access[]>()
+const accessesByHistory = new WeakMap<History, readonly DefiniteOperation[]>()
 
 /**
  * Lists the first operations that succeeded or failed for certain, in the order of their invocations. It leaves out those that
  * failed with an error during a fault, because they may never have reached the system.
  */
-export const listAccesses = (history: History): readonly Access[] => {
+export const listAccesses = (history: History): readonly DefiniteOperation[] => {
   const known = accessesByHistory.get(history)
   if (known !== undefined) return known
   const { type, process, partner, time } = history.columns
@@ -65,7 +65,7 @@ export const listAccesses = (history: History): readonly Access[] => {
     episodes.some(
       ({ requestedAt, healedAt = Infinity }) => requestedAt <= time[at]! && time[at]! <= healedAt,
     )
-  const accesses: Access[] = []
+  const accesses: DefiniteOperation[] = []
   for (let start = 0; start < history.length && accesses.length < MAX_OPERATIONS; start++) {
     if (type[start] !== INVOKE || process[start] === NEMESIS || partner[start] === NONE) continue
     const outcome = type[partner[start]!]
@@ -77,11 +77,16 @@ export const listAccesses = (history: History): readonly Access[] => {
   return accesses
 }
 
-export const countAccesses = (history: History, isCounted: (one: Access) => boolean): number =>
-  listAccesses(history).reduce((sum, one) => sum + Number(isCounted(one)), 0)
+export const countAccesses = (
+  history: History,
+  isCounted: (one: DefiniteOperation) => boolean,
+): number => listAccesses(history).reduce((sum, one) => sum + Number(isCounted(one)), 0)
 
 /** The situation that an operation passes a test. */
-export const operations = (text: string, isCounted: (one: Access) => boolean): Situation => ({
+export const operations = (
+  text: string,
+  isCounted: (one: DefiniteOperation) => boolean,
+): Situation => ({
   text,
   count: (history) => countAccesses(history, isCounted),
 })
@@ -96,11 +101,14 @@ export const ifInvoked = (f: string, situation: Situation): Situation => ({
  * The situation that two operations overlap in time, and pass a test in either order. One of them may have failed, because a
  * system can keep a rule by aborting it.
  */
-export const overlaps = (text: string, isPair: (a: Access, b: Access) => boolean): Situation => ({
+export const overlaps = (
+  text: string,
+  isPair: (a: DefiniteOperation, b: DefiniteOperation) => boolean,
+): Situation => ({
   text,
   needsTwoClients: true,
   count(history) {
-    let open: Access[] = []
+    let open: DefiniteOperation[] = []
     return countAccesses(history, (b) => {
       open = open.filter(({ end }) => end > b.start).slice(-MAX_RIVALS)
       const isFound = open.some((a) => (a.isOk || b.isOk) && (isPair(a, b) || isPair(b, a)))
@@ -117,7 +125,7 @@ export const overlaps = (text: string, isPair: (a: Access, b: Access) => boolean
  */
 export const readsAfter = (
   text: string,
-  listEarlier: (one: Access) => readonly string[],
+  listEarlier: (one: DefiniteOperation) => readonly string[],
   scope?: 'process',
 ): Situation => ({
   text,
@@ -153,7 +161,7 @@ export const intersect = (some: readonly string[], others: readonly string[]): s
   ...new Set(some.filter((key) => others.includes(key))),
 ]
 
-export const successes = operations('an operation that succeeded', ({ isOk }) => isOk)
+export const successfulOperations = operations('an operation that succeeded', ({ isOk }) => isOk)
 
 export const reads = operations('a read that succeeded', (one) => one.isOk && one.reads.length > 0)
 
@@ -187,7 +195,7 @@ export const readsAfterDependentWrite = readsAfterWriteThatFollows(
   'reads',
 )
 
-export const conflicts = overlaps(
+export const overlappingWrites = overlaps(
   'a write that overlapped another operation on its key',
   (a, b) => intersect(a.writes, [...b.reads, ...b.writes]).length > 0,
 )

@@ -6,7 +6,7 @@ import type { Anomaly } from '../core/checker.ts'
 import { asMainRule, defineRules, onlyIfBroken, type Rule } from '../core/rule.ts'
 import { isForbiddenAtLevel } from '../shared/isolation-lattice.ts'
 import {
-  type Access,
+  type DefiniteOperation,
   intersect,
   operations,
   overlaps,
@@ -17,10 +17,10 @@ import {
   readsAfterWrite,
 } from './situations.ts'
 
-const readsWhatItWrites = (reader: Access, writer: Access): string[] =>
+const readsWhatItWrites = (reader: DefiniteOperation, writer: DefiniteOperation): string[] =>
   intersect(reader.reads, writer.writes)
 
-const eachReadsTheOther = (a: Access, b: Access): boolean =>
+const eachReadsTheOther = (a: DefiniteOperation, b: DefiniteOperation): boolean =>
   readsWhatItWrites(a, b).length > 0 &&
   readsWhatItWrites(b, a).length > 0 &&
   intersect(a.writes, b.writes).length === 0

@@ -1,9 +1,14 @@
 /** The rules of batch jobs, sagas, workflows and job queues. */
-import { countedAs, countedIfPresent, defineRules, type Rule } from '../core/rule.ts'
+import {
+  defineRules,
+  type Rule,
+  situationFromOptionalStat,
+  situationFromStat,
+} from '../core/rule.ts'
 
 /** The rules that `checkWorkLifecycle` checks. @param noun the kind of work, such as `saga` */
 const listLifecycleRules = (noun: string, source: string): readonly Rule[] => {
-  const started = countedAs('started', `a ${noun} that had started`)
+  const started = situationFromStat('started', `a ${noun} that had started`)
   return Object.values(
     defineRules(
       { source },
@@ -17,7 +22,7 @@ const listLifecycleRules = (noun: string, source: string): readonly Rule[] => {
         phantom: {
           says: `a ${noun} exists only if a client has started it`,
           broken: `has a ${noun} that no client had started`,
-          situation: countedAs('refused', `a read of a ${noun} whose start had failed`),
+          situation: situationFromStat('refused', `a read of a ${noun} whose start had failed`),
         },
         unfinished: {
           says: `every ${noun} ends`,
@@ -38,7 +43,7 @@ export const batchJobRules: readonly Rule[] = [
     says: 'a batch job has the output of a sequential run',
     broken: 'finished a job with the wrong output',
     source: MAPREDUCE,
-    situation: countedAs('done', 'a read of a finished job'),
+    situation: situationFromStat('done', 'a read of a finished job'),
     isMain: true,
     isOfModel: true,
   },
@@ -46,7 +51,7 @@ export const batchJobRules: readonly Rule[] = [
 ]
 
 const SAGAS = 'Garcia-Molina and Salem 1987'
-const endedSagas = countedAs('ended', 'a saga that had ended')
+const endedSagas = situationFromStat('ended', 'a saga that had ended')
 
 export const sagaRules: readonly Rule[] = [
   ...Object.values(
@@ -56,12 +61,12 @@ export const sagaRules: readonly Rule[] = [
         incomplete: {
           says: 'a completed saga has done all its steps',
           broken: 'completed a saga without all its steps',
-          situation: countedAs('completed', 'a saga that had completed'),
+          situation: situationFromStat('completed', 'a saga that had completed'),
         },
         uncompensated: {
           says: 'a saga that does not complete undoes all its steps',
           broken: 'gave up a saga without undoing its steps',
-          situation: countedAs('compensated', 'a saga that was compensated'),
+          situation: situationFromStat('compensated', 'a saga that was compensated'),
           isMain: true,
         },
         duplicated: {
@@ -82,7 +87,10 @@ export const sagaRules: readonly Rule[] = [
 ]
 
 const DURABLE_EXECUTION = 'Burckhardt et al. 2021, "Durable Functions"'
-const sightings = countedAs('sightings', 'a later step or an output that used the result of a step')
+const sightings = situationFromStat(
+  'sightings',
+  'a later step or an output that used the result of a step',
+)
 
 export const workflowRules: readonly Rule[] = [
   ...Object.values(
@@ -110,7 +118,7 @@ export const workflowRules: readonly Rule[] = [
         'woke-early': {
           says: 'a workflow does not go on before its timer is due',
           broken: 'woke a workflow before its timer was due',
-          situation: countedAs(
+          situation: situationFromStat(
             'readsDuringTimer',
             'a read of a workflow that had reached a timer that was not due',
           ),
@@ -118,12 +126,15 @@ export const workflowRules: readonly Rule[] = [
         failed: {
           says: 'a workflow whose code handles all errors does not fail',
           broken: 'failed a workflow whose code lets no error escape',
-          situation: countedAs('ended', 'a workflow that had ended'),
+          situation: situationFromStat('ended', 'a workflow that had ended'),
         },
         'changed-outcome': {
           says: 'the outcome of a workflow does not change',
           broken: 'changed the outcome of a workflow',
-          situation: countedAs('readsAfterEnd', 'a second read of a workflow that had ended'),
+          situation: situationFromStat(
+            'readsAfterEnd',
+            'a second read of a workflow that had ended',
+          ),
         },
       },
     ),
@@ -131,7 +142,7 @@ export const workflowRules: readonly Rule[] = [
   ...listLifecycleRules('workflow', DURABLE_EXECUTION),
 ]
 
-const accepted = countedAs('jobs', 'a job that was accepted')
+const accepted = situationFromStat('jobs', 'a job that was accepted')
 
 export const jobQueueRules = defineRules(
   { source: 'the documentation of job queues; see docs/guides/workers.md' },
@@ -152,12 +163,12 @@ export const jobQueueRules = defineRules(
     failed: {
       says: 'a job fails for good only if it throws and has no attempts left',
       broken: 'gave up on a job that it had to complete or retry',
-      situation: countedAs('throws', 'an attempt that threw'),
+      situation: situationFromStat('throws', 'an attempt that threw'),
     },
     phantom: {
       says: 'a job whose add failed or was rejected does not run',
       broken: 'ran a job that it had not accepted',
-      situation: countedAs('refusals', 'an add that failed or was rejected'),
+      situation: situationFromStat('refusals', 'an add that failed or was rejected'),
     },
     dropped: {
       says: 'a job is rejected as a duplicate only while another one has its key',
@@ -167,7 +178,7 @@ export const jobQueueRules = defineRules(
     'ran-after-completion': {
       says: 'a completed job does not run again',
       broken: 'ran a completed job again',
-      situation: countedAs(
+      situation: situationFromStat(
         'knownCompletions',
         'a job of which the library named the attempt that completed it',
       ),
@@ -175,37 +186,40 @@ export const jobQueueRules = defineRules(
     'ran-after-removal': {
       says: 'a removed job does not start',
       broken: 'ran a removed job',
-      situation: countedAs('removals', 'a job that was removed'),
+      situation: situationFromStat('removals', 'a job that was removed'),
     },
     'ran-after-cancellation': {
       says: 'a cancelled job gets no further attempt',
       broken: 'ran a cancelled job',
-      situation: countedAs('cancelledRuns', 'a job that was cancelled while it ran'),
+      situation: situationFromStat('cancelledRuns', 'a job that was cancelled while it ran'),
     },
     'changed-outcome': {
       says: 'the final state of a job does not change',
       broken: 'changed the final state of a job',
-      situation: countedAs('outcomes', 'a job whose final state the library reported'),
+      situation: situationFromStat('outcomes', 'a job whose final state the library reported'),
     },
     'ran-early': {
       says: 'a delayed job does not start before it is due',
       broken: 'ran a delayed job before it was due',
-      situation: countedAs('delayedRuns', 'a run of a delayed job that nobody had promoted'),
+      situation: situationFromStat(
+        'delayedRuns',
+        'a run of a delayed job that nobody had promoted',
+      ),
     },
     'concurrent-runs': {
       says: 'a job does not run twice at once while its claim is valid',
       broken: 'ran a job twice at once',
-      situation: countedAs('protectedRuns', 'a run under a claim that cannot have expired'),
+      situation: situationFromStat('protectedRuns', 'a run under a claim that cannot have expired'),
     },
     'claimed-twice': {
       says: 'the attempts of a job start in their order while its claim is valid',
       broken: 'gave a job to a second worker while the first claim was valid',
-      situation: countedAs('protectedRuns', 'a run under a claim that cannot have expired'),
+      situation: situationFromStat('protectedRuns', 'a run under a claim that cannot have expired'),
     },
     'over-limit': {
       says: 'no more jobs of a group run at once than its limit allows',
       broken: 'ran more jobs at once than the limit allows',
-      situation: countedIfPresent(
+      situation: situationFromOptionalStat(
         'limitedGroups',
         'a group with more unfinished jobs than its limit',
       ),
@@ -213,12 +227,15 @@ export const jobQueueRules = defineRules(
     'out-of-order': {
       says: 'a job of an ordered group starts after the earlier jobs have finished',
       broken: 'ran the jobs of an ordered group out of order',
-      situation: countedIfPresent('orderedGroups', 'an ordered group with two unfinished jobs'),
+      situation: situationFromOptionalStat(
+        'orderedGroups',
+        'an ordered group with two unfinished jobs',
+      ),
     },
     'not-unique': {
       says: 'a unique key has one unfinished job at a time',
       broken: 'accepted two jobs with one unique key',
-      situation: countedIfPresent(
+      situation: situationFromOptionalStat(
         'uniqueGroups',
         'an add while its unique key had an unfinished job',
       ),

@@ -13,7 +13,7 @@ import { makeVerdict } from '../shared/define-checker.ts'
 import { findObservations } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
 
-export const answersChecker: Checker = withRules(
+export const malformedResponseChecker: Checker = withRules(
   [runRules['malformed-answer'], runRules['protocol-error']],
   (history) => {
     const malformed = findObservations(history, 'malformed-answer')

@@ -14,7 +14,7 @@ import { runRules } from '../rules/run.ts'
 import {
   type Episode,
   findObservations,
-  nameEpisode,
+  formatEpisodeName,
   readEpisodes,
   type TimedObservation,
 } from '../shared/fault-events.ts'
@@ -52,7 +52,7 @@ export const assertionChecker: Checker = withRules([runRules.assertion], (histor
     else if (!notes.has(message))
       notes.set(
         message,
-        `${describe(failure).slice(0, NOTE_LENGTH)}. The fault ${nameEpisode(excuse)} explains this`,
+        `${describe(failure).slice(0, NOTE_LENGTH)}. The fault ${formatEpisodeName(excuse)} explains this`,
       )
   }
   const [first, ...rest] = [...byMessage.values()].map(toAnomaly)

@@ -20,7 +20,7 @@ import {
   findFaultWindows,
   findWindowAt,
 } from '../shared/fault-windows.ts'
-import type { Meter } from '../shared/limits.ts'
+import type { ResourceMeter } from '../shared/limits.ts'
 import { roundToThousandths } from '../shared/quantiles.ts'
 
 export const availabilityChecker: Checker = defineChecker('availability', (history, meter) => {
@@ -45,7 +45,7 @@ interface Tally {
 const countAnswered = (
   history: History,
   windows: readonly FaultWindow[],
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly Readonly<Record<FaultPhase, Tally>>[] => {
   const { type, process, f, time } = history.columns
   const none = (): Tally => ({ all: 0, answered: 0 })
@@ -90,7 +90,7 @@ const makeStats = (
 const findLongestGaps = (
   history: History,
   windows: readonly FaultWindow[],
-  meter: Meter,
+  meter: ResourceMeter,
 ): Readonly<Partial<Record<FaultPhase, number>>> => {
   const { type, process, partner, time } = history.columns
   const longestMs: Partial<Record<FaultPhase, number>> = {}

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { buildRunHistory, observationEvents } from '../testing/run-histories.ts'
-import { excuseDifferences } from './differences.ts'
+import { excuseRefusedSyscalls } from './differences.ts'
 import { createCrashChecker } from './processes.ts'
 
-const check = excuseDifferences(createCrashChecker({ mayRefuseTornFiles: false }))
+const check = excuseRefusedSyscalls(createCrashChecker({ mayRefuseTornFiles: false }))
 const crash = observationEvents(5, { kind: 'exit', node: 'n1', exitCode: 1, upMs: 5000 })
 const refusal = { kind: 'difference', node: 'n1', message: 'n1 met vmsplice(3)' } as const
 const judge = (at: number, changes: object = {}) =>

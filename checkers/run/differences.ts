@@ -9,7 +9,7 @@ const suspect = ({ message }: { readonly message: string }): string =>
  * Turns a checker's violation into unknown if the same node met a refused call before it. An anomaly without a node or a time counts for
  * all. A node that got ready after the call has another way, so its violation stays, with a note.
  */
-export const excuseDifferences = (check: Checker): Checker =>
+export const excuseRefusedSyscalls = (check: Checker): Checker =>
   Object.assign<Checker, Checker>((history, limits) => {
     const verdict = check(history, limits)
     if (verdict.valid === true) return verdict

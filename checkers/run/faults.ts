@@ -3,7 +3,7 @@ import type { Checker } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import {
   type Episode,
-  nameEpisode,
+  formatEpisodeName,
   readEpisodes,
   readSkippedEpisodes,
   readUnnoticedEpisodes,
@@ -60,10 +60,10 @@ const explainMissing = (episodes: readonly Episode[], history: History): string 
   const ineffective = episodes.find((episode) => !tookEffect(episode))
   if (ineffective !== undefined) {
     const why = ineffective.evidence?.summary ?? 'the run ended during its injection'
-    return `${nameEpisode(ineffective)} had no effect: ${why}`
+    return `${formatEpisodeName(ineffective)} had no effect: ${why}`
   }
   const [skipped] = readSkippedEpisodes(history)
   return skipped === undefined
     ? 'the run ended before the others'
-    : `${nameEpisode(skipped)} was not injected: ${skipped.reason}`
+    : `${formatEpisodeName(skipped)} was not injected: ${skipped.reason}`
 }

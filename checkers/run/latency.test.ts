@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
-import { lines } from '../testing/histories.ts'
+import { parseHistoryLines } from '../testing/histories.ts'
 import { latencyChecker } from './latency.ts'
 
 const operation = (
@@ -55,7 +55,9 @@ describe('latencies', () => {
   })
 
   test('are unknown if the history has no times', () => {
-    expect(latencyChecker(lines('0 invoke read', '0 ok read 1'), unlimited)).toMatchObject({
+    expect(
+      latencyChecker(parseHistoryLines('0 invoke read', '0 ok read 1'), unlimited),
+    ).toMatchObject({
       valid: 'unknown',
       reason: 'latencies need times, and the events have none',
     })

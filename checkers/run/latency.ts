@@ -9,7 +9,7 @@ import type { Checker, CheckerPlugin, Stats } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS, NONE } from '../core/history/history.ts'
 import { defineChecker } from '../shared/define-checker.ts'
 import { faultPhases, findFaultWindows, findWindowAt } from '../shared/fault-windows.ts'
-import type { Meter } from '../shared/limits.ts'
+import type { ResourceMeter } from '../shared/limits.ts'
 import { roundToThousandths, summarizeQuantiles } from '../shared/quantiles.ts'
 
 export const latencyChecker: Checker = defineChecker('latency', (history, meter) => {
@@ -34,7 +34,10 @@ export const latencyChecker: Checker = defineChecker('latency', (history, meter)
 const outcomes: readonly string[] = ['invoke', 'ok', 'fail', 'info']
 
 /** Latencies in ms by kind of operation, outcome and fault phase. */
-const collectLatencies = (history: History, meter: Meter): readonly (readonly number[])[] => {
+const collectLatencies = (
+  history: History,
+  meter: ResourceMeter,
+): readonly (readonly number[])[] => {
   const { type, process, f, partner, time } = history.columns
   const windows = findFaultWindows(history)
   const slotsPerF = faultPhases.length * outcomes.length

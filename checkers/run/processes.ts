@@ -20,12 +20,12 @@ import { isAnswered } from '../shared/answered.ts'
 import {
   type Episode,
   findObservations,
-  nameEpisode,
+  formatEpisodeName,
   readEpisodes,
   type TimedObservation,
 } from '../shared/fault-events.ts'
 import { formatTime, pluralize } from '../shared/format.ts'
-import { findTearingFault, isHarmfulToData } from './tolerance.ts'
+import { findTornWriteFault, isHarmfulToData } from './tolerance.ts'
 
 type Exit = TimedObservation<'exit'>
 
@@ -75,10 +75,10 @@ const describeCrashes = (crashes: readonly Exit[], episodes: readonly Episode[])
   const others = crashes.length - 1
   const more = others === 0 ? '' : ` (and ${pluralize(others, 'later exit')})`
   const { node, time } = first
-  const tearing = findTearingFault(episodes, first)
+  const tearing = findTornWriteFault(episodes, first)
   const restart =
     tearing !== undefined && isOrderly(first) && findStart(first) >= tearing.requestedAt
-      ? `; it had started after the fault ${nameEpisode(tearing)}, and --accept-failed-restart accepts a refusal of torn files`
+      ? `; it had started after the fault ${formatEpisodeName(tearing)}, and --accept-failed-restart accepts a refusal of torn files`
       : ''
   return { type: 'crash', summary: describeExit(first) + more + restart, ops: [], node, time }
 }
@@ -98,9 +98,10 @@ const findExcuse = (
 ): string | undefined => {
   if (exit.isNeverIntended === true) return undefined
   const harmful = episodes.findLast((episode) => mayHaveCausedExit(episode, exit))
-  if (harmful !== undefined) return `a server may stop after the fault ${nameEpisode(harmful)}`
+  if (harmful !== undefined)
+    return `a server may stop after the fault ${formatEpisodeName(harmful)}`
   if (exit.killedBy !== undefined) return undefined
-  const tearing = findTearingFault(episodes, exit)
+  const tearing = findTornWriteFault(episodes, exit)
   // The option is about power failures. After a write that failed, any server may refuse its files.
   if (
     tearing !== undefined &&
@@ -108,14 +109,14 @@ const findExcuse = (
     isOrderly(exit) &&
     hasFailedToStart(exit, tearing, history)
   )
-    return `a server may refuse a file that the fault ${nameEpisode(tearing)} has torn`
+    return `a server may refuse a file that the fault ${formatEpisodeName(tearing)} has torn`
   const isSupervised = exit.isSupervised === true
   const fault = episodes.findLast((episode) => wasExposedTo(exit, episode))
   if (isSupervised && isOrderly(exit) && (fault !== undefined || exit.exitCode === 0))
     return 'the node expects a supervisor to restart it'
   if (fault === undefined || !(isSupervised || isOrderly(exit))) return undefined
   return hasFailedToStart(exit, fault, history)
-    ? `the process started during the fault ${nameEpisode(fault)}, and gave up`
+    ? `the process started during the fault ${formatEpisodeName(fault)}, and gave up`
     : undefined
 }
 

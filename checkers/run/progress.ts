@@ -23,9 +23,9 @@ import { runRules } from '../rules/run.ts'
 import { isAnswered } from '../shared/answered.ts'
 import { defineOptions } from '../shared/checker-options.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
-import { nameEpisode, readEpisodes, readObservations } from '../shared/fault-events.ts'
+import { formatEpisodeName, readEpisodes, readObservations } from '../shared/fault-events.ts'
 import { makeAnomaly, pluralize } from '../shared/format.ts'
-import type { Meter } from '../shared/limits.ts'
+import type { ResourceMeter } from '../shared/limits.ts'
 import { roundToThousandths } from '../shared/quantiles.ts'
 
 export interface ProgressOptions {
@@ -47,7 +47,7 @@ export const createProgressChecker = (options: ProgressOptions): Checker =>
   )
 
 /** Whether the value of a release says that the holder of a lock dies on purpose. From then on, clients must wait for its lease. */
-export const isPlannedDeath = (value: unknown): boolean => Object(value).dies === true
+export const isPlannedHolderCrash = (value: unknown): boolean => Object(value).dies === true
 
 /** An interval in which no operation was answered. */
 interface Stall {
@@ -61,7 +61,7 @@ interface Stall {
 
 const checkProgress = (
   history: History,
-  meter: Meter,
+  meter: ResourceMeter,
   { withinMs, isEachPartJudged = true }: ProgressOptions,
 ): Verdict => {
   if (!history.timed)
@@ -73,7 +73,7 @@ const checkProgress = (
   if (unhealed !== undefined)
     return {
       valid: 'unknown',
-      reason: `the fault ${nameEpisode(unhealed)} was not healed: nothing is promised while it is in place`,
+      reason: `the fault ${formatEpisodeName(unhealed)} was not healed: nothing is promised while it is in place`,
     }
   const healedFrom = findHealedPosition(history)
   const parts = trackStalls(history, healedFrom, meter)
@@ -224,7 +224,11 @@ interface Part {
 }
 
 /** Tracks unanswered intervals for the whole system (the first part), for each key and for each node. O(n). */
-const trackStalls = (history: History, healedFrom: number, meter: Meter): readonly Part[] => {
+const trackStalls = (
+  history: History,
+  healedFrom: number,
+  meter: ResourceMeter,
+): readonly Part[] => {
   const { type, process, partner, key, f, value } = history.columns
   const parts = new Map<string, Part>()
   const getPart = (name: string, isNeededBy: Part['isNeededBy']): Part => {
@@ -238,7 +242,7 @@ const trackStalls = (history: History, healedFrom: number, meter: Meter): readon
   for (let position = healedFrom; position < history.length; position++) {
     meter.step()
     if (process[position] === NEMESIS) continue
-    if (history.fs[f[position]!] === 'release' && isPlannedDeath(value.at(position))) break
+    if (history.fs[f[position]!] === 'release' && isPlannedHolderCrash(value.at(position))) break
     const start = type[position] === INVOKE ? position : partner[position]!
     const node = history.nodeName(start)
     const ownKey = key[start]!
@@ -353,7 +357,7 @@ const formatLastHeal = (history: History): string => {
   )
   return last === undefined
     ? 'without any fault'
-    : `after the last fault (${nameEpisode(last)}) was healed at ${formatSeconds(last.healedAt! / 1e6)}`
+    : `after the last fault (${formatEpisodeName(last)}) was healed at ${formatSeconds(last.healedAt! / 1e6)}`
 }
 
 const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(3)} s`

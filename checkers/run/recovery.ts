@@ -17,7 +17,7 @@ import { runRules } from '../rules/run.ts'
 import { isAnswered } from '../shared/answered.ts'
 import {
   findObservations,
-  nameEpisode,
+  formatEpisodeName,
   readEpisodes,
   type TimedObservation,
 } from '../shared/fault-events.ts'
@@ -25,7 +25,7 @@ import { formatTime, pluralize } from '../shared/format.ts'
 import { findPhaseStart } from './phases.ts'
 import { MIN_FAILED_ATTEMPTS } from './progress.ts'
 import {
-  findTearingFault,
+  findTornWriteFault,
   isForced,
   isHarmfulToData,
   makeBeyondToleranceVerdict,
@@ -136,7 +136,7 @@ const judgeUnready = (
   if (hasWaited && silent.length > 0 && findLastAnswer(history) !== undefined)
     return judgeFailure(history, `${silent.join(', ')} answered no client`, silent, unready)
   const lastExit = findObservations(history, 'exit').at(-1)
-  const tearing = lastExit && findTearingFault(readEpisodes(history), lastExit)
+  const tearing = lastExit && findTornWriteFault(readEpisodes(history), lastExit)
   if (tearing !== undefined) return makeBeyondToleranceVerdict(tearing, unready)
   return findExcuse(history, unready) ?? notRecovered(`${unready}${quoteLog(history, silent)}`)
 }
@@ -174,7 +174,7 @@ const findExcuse = (history: History, failure: string): Verdict | undefined => {
   if (harmful !== undefined) return makeBeyondToleranceVerdict(harmful, failure)
   const open = episodes.find(({ healedAt }) => healedAt === undefined)
   if (open !== undefined)
-    return notRecovered(`the fault ${nameEpisode(open)} was not healed, and ${failure}`)
+    return notRecovered(`the fault ${formatEpisodeName(open)} was not healed, and ${failure}`)
   const [host] = findObservations(history, 'host')
   if (host === undefined) return undefined
   const { lateShare, loadPerCore } = host

@@ -142,7 +142,7 @@ export class HostSpeed {
  * Returns an unknown verdict if the host delivered messages too late for the nodes to converge. Callers report this verdict
  * instead of a divergence.
  */
-export const excuseDivergence = (history: History): Verdict | undefined => {
+export const findSlowHostVerdict = (history: History): Verdict | undefined => {
   const [, settling] = findObservations(history, 'messages')
   if (!exceeds(settling?.late, TOO_LATE_TO_CONVERGE)) return undefined
   const reason = `the host was too slow for the nodes to converge: ${describeLateness(settling!.late!)}`

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import { type EventInput, History } from '../core/history/history.ts'
-import { lines } from '../testing/histories.ts'
+import { parseHistoryLines } from '../testing/histories.ts'
 import plugin, { createStatsChecker } from './stats.ts'
 
 const ok = ['0 invoke read', '0 ok read 1', '1 invoke write 2', '1 info write 2 !timeout']
@@ -38,24 +38,28 @@ test('counts outcomes and latencies by operation', () => {
 
 describe('a run has too few operations to judge when', () => {
   test('a required operation never succeeded', () => {
-    expect(createStatsChecker({ needs: ['read', 'write'] })(lines(...ok), unlimited)).toMatchObject(
-      {
-        valid: 'unknown',
-        reason: '0 ok operations of write (0 fail, 1 info), at least 1 needed',
-      },
+    expect(
+      createStatsChecker({ needs: ['read', 'write'] })(parseHistoryLines(...ok), unlimited),
+    ).toMatchObject({
+      valid: 'unknown',
+      reason: '0 ok operations of write (0 fail, 1 info), at least 1 needed',
+    })
+    expect(plugin.check(parseHistoryLines(...ok), unlimited).valid).toBe('unknown')
+    expect(createStatsChecker({ needs: ['read'] })(parseHistoryLines(...ok), unlimited).valid).toBe(
+      true,
     )
-    expect(plugin.check(lines(...ok), unlimited).valid).toBe('unknown')
-    expect(createStatsChecker({ needs: ['read'] })(lines(...ok), unlimited).valid).toBe(true)
   })
 
   test('a required operation was never invoked', () => {
-    expect(createStatsChecker({ needs: ['cas'] })(lines(...ok), unlimited)).toMatchObject({
+    expect(
+      createStatsChecker({ needs: ['cas'] })(parseHistoryLines(...ok), unlimited),
+    ).toMatchObject({
       reason: '0 ok operations of cas (none invoked), at least 1 needed',
     })
   })
 
   test('the history is empty', () => {
-    expect(createStatsChecker()(lines(), unlimited)).toMatchObject({
+    expect(createStatsChecker()(parseHistoryLines(), unlimited)).toMatchObject({
       reason: 'the history has no client operations',
     })
   })

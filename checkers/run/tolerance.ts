@@ -3,7 +3,7 @@ import type { Anomaly, Checker, Verdict } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import {
   type Episode,
-  nameEpisode,
+  formatEpisodeName,
   readEpisodes,
   type TimedObservation,
 } from '../shared/fault-events.ts'
@@ -12,7 +12,7 @@ export const isHarmfulToData = ({ harm }: Episode): boolean =>
   harm === 'damages-data' || harm === 'deletes-data'
 
 /** Finds the last fault before a node's exit that may have left partly written (torn) files on that node. */
-export const findTearingFault = (
+export const findTornWriteFault = (
   episodes: readonly Episode[],
   { node, time }: TimedObservation<'exit'>,
 ): Episode | undefined =>
@@ -32,7 +32,7 @@ export const isForced = ({ planned }: Pick<Episode, 'planned'>): boolean =>
 export const makeBeyondToleranceVerdict = (episode: Episode, failure: string): Verdict => ({
   valid: 'unknown',
   code: 'faults-beyond-tolerance',
-  reason: `the system does not claim to survive the fault ${nameEpisode(episode)}; after it, ${failure}`,
+  reason: `the system does not claim to survive the fault ${formatEpisodeName(episode)}; after it, ${failure}`,
 })
 
 /**

@@ -12,7 +12,7 @@ import { counterChecker } from '../data-types/counter/index.ts'
 import { createSetChecker, setChecker } from '../data-types/set/index.ts'
 import { totalQueueChecker } from '../data-types/total-queue/index.ts'
 import { uniqueIdsChecker } from '../data-types/unique-ids.ts'
-import { lines } from '../testing/histories.ts'
+import { parseHistoryLines } from '../testing/histories.ts'
 import { type InterleavingOptions, interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import { strongEventualChecker } from '../weak-consistency/strong-eventual/index.ts'
@@ -141,8 +141,12 @@ describe('a history with keys', () => {
   test('treats operations without a key as one more object if they use the same functions as the keyed operations', () => {
     const without = (text: readonly string[]) => text.map((line) => line.replace('@x', ''))
     const both = [...add('x', 1), ...without(add('x', 2)), ...read('x', '[1]')]
-    expect(setChecker(lines(...both, ...without(read('x', '[2]'))), unlimited).valid).toBe(true)
-    expect(setChecker(lines(...both, ...without(read('x', '[]'))), unlimited)).toMatchObject({
+    expect(
+      setChecker(parseHistoryLines(...both, ...without(read('x', '[2]'))), unlimited).valid,
+    ).toBe(true)
+    expect(
+      setChecker(parseHistoryLines(...both, ...without(read('x', '[]'))), unlimited),
+    ).toMatchObject({
       anomalies: [
         { type: 'lost', summary: expect.stringMatching(/^without a key: /), ops: [2, 6] },
       ],
@@ -151,7 +155,7 @@ describe('a history with keys', () => {
 
   test('is rejected if only some kinds of operations have a key', () => {
     const text = [...add('x', 1), ...add('y', 2), '1 invoke read', '1 ok read [1,2]']
-    expect(setChecker(lines(...text), unlimited)).toEqual({
+    expect(setChecker(parseHistoryLines(...text), unlimited)).toEqual({
       valid: 'unknown',
       reason:
         'set cannot read this history: operation 4: read without a key, and other operations have one: expected a key ' +
@@ -161,11 +165,11 @@ describe('a history with keys', () => {
 
   test('is valid if one key is never read, and unknown if no key is read', () => {
     const text = [...add('x', 1), ...add('y', 2)]
-    expect(setChecker(lines(...text, ...read('x', '[1]')), unlimited)).toMatchObject({
+    expect(setChecker(parseHistoryLines(...text, ...read('x', '[1]')), unlimited)).toMatchObject({
       valid: true,
       stats: { keys: 2, unjudgedKeys: 1 },
     })
-    expect(setChecker(lines(...text), unlimited)).toMatchObject({
+    expect(setChecker(parseHistoryLines(...text), unlimited)).toMatchObject({
       valid: 'unknown',
       reason: 'key x: the set was never read; key y: the set was never read',
     })
@@ -173,14 +177,22 @@ describe('a history with keys', () => {
 
   test('reports no quantiles, because they cannot be summed over keys', () => {
     const events = [...add('x', 1), ...read('x', '[1]'), ...add('y', 1), ...read('y', '[1]')]
-    const timed = [...lines(...events)].map((event, at) => ({ ...event, time: at * 1e6 }))
+    const timed = [...parseHistoryLines(...events)].map((event, at) => ({
+      ...event,
+      time: at * 1e6,
+    }))
     const { stats } = setChecker(History.from(timed), unlimited)
     expect(stats).toMatchObject({ keys: 2, stable: 2 })
     expect(Object.keys(stats!).filter((name) => name.includes('.'))).toEqual([])
   })
 
   test('keeps the violations found before a limit was exceeded', () => {
-    const history = lines(...add('x', 1), ...read('x', '[]'), ...add('y', 1), ...read('y', '[1]'))
+    const history = parseHistoryLines(
+      ...add('x', 1),
+      ...read('x', '[]'),
+      ...add('y', 1),
+      ...read('y', '[1]'),
+    )
     const ended = (after: number): Verdict => {
       let polls = 0
       return setChecker(history, { exceeded: () => (polls++ < after ? undefined : 'out of time') })

@@ -1,10 +1,10 @@
 /** Helpers to define a checker and to combine its results into one verdict. */
 import type { Anomaly, Checker, Stats, UnknownCode, Verdict } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
-import { NotInModel } from '../core/model.ts'
+import { UnsupportedOperationError } from '../core/model.ts'
 import { checkEachKey } from './check-each-key.ts'
 import { abbreviateList } from './format.ts'
-import { Meter, runWithinLimits } from './limits.ts'
+import { ResourceMeter, runWithinLimits } from './limits.ts'
 import { hasKeys } from './split-by-key.ts'
 
 /** Like `defineChecker`, but checks each key separately if the operations have keys. */
@@ -18,18 +18,18 @@ export const definePerKeyChecker = (name: string, check: Check): Checker => {
 
 /**
  * Wraps `check` as a checker that returns `unknown` if it exceeds its limits or meets an unsupported operation
- * (`NotInModel`).
+ * (`UnsupportedOperationError`).
  */
 export const defineChecker =
   (name: string, check: Check): Checker =>
   (history, limits) =>
     runWithinLimits(name, () => {
-      const meter = new Meter(limits)
+      const meter = new ResourceMeter(limits)
       meter.poll()
       return check(history, meter)
     })
 
-type Check = (history: History, meter: Meter) => Verdict
+type Check = (history: History, meter: ResourceMeter) => Verdict
 
 /** The reason for an unknown verdict. Reasons for which schism has advice also carry a code. */
 export type UnknownReason = string | { readonly code: UnknownCode; readonly reason: string }
@@ -61,13 +61,15 @@ export const makeVerdict = (
   return { valid: 'unknown', ...coded, reason, stats }
 }
 
-/** Returns the list that an operation completed with. @throws NotInModel if the value is not a list */
+/** Returns the list that an operation completed with. @throws UnsupportedOperationError if the value is not a list */
 export const readList = ({ columns, fs }: History, completion: number): readonly unknown[] => {
   const { value, partner, index, f } = columns
   const list: unknown = value.at(completion)
   if (Array.isArray(list)) return list
   const start = partner[completion]!
-  throw new NotInModel(`the ${fs[f[start]!]} ${index[start]} completed without a list of elements`)
+  throw new UnsupportedOperationError(
+    `the ${fs[f[start]!]} ${index[start]} completed without a list of elements`,
+  )
 }
 
 /** The error for an operation whose `f` the checker does not know. */
@@ -75,8 +77,10 @@ export const unexpectedOperationError = (
   history: History,
   position: number,
   expected: string,
-): NotInModel => {
+): UnsupportedOperationError => {
   const { index, f } = history.columns
   const name = JSON.stringify(history.fs[f[position]!])
-  return new NotInModel(`operation ${index[position]}: f ${name}: expected ${expected}`)
+  return new UnsupportedOperationError(
+    `operation ${index[position]}: f ${name}: expected ${expected}`,
+  )
 }

@@ -341,7 +341,7 @@ export const readUnnoticedEpisodes = (
   )
 
 /** Returns the name that reports use for a fault episode, such as `kill #1` for the first episode of a run. */
-export const nameEpisode = ({
+export const formatEpisodeName = ({
   fault,
   episode,
 }: {

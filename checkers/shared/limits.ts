@@ -1,24 +1,24 @@
 /** Ends a check with the verdict `unknown` when it exceeds its limits, or when it cannot read the history. */
 import type { Limits, Verdict } from '../core/checker.ts'
-import { NotInModel } from '../core/model.ts'
+import { UnsupportedOperationError } from '../core/model.ts'
 
 /** Thrown when a check exceeds its limits; the message says which. */
-export class OutOfLimits extends Error {
-  override readonly name = 'OutOfLimits'
+export class LimitExceededError extends Error {
+  override readonly name = 'LimitExceededError'
 }
 
-/** @throws OutOfLimits */
+/** @throws LimitExceededError */
 export const checkLimits = (limits: Limits, bytes: number): void => {
   const reason = limits.exceeded(bytes)
-  if (reason !== undefined) throw new OutOfLimits(reason)
+  if (reason !== undefined) throw new LimitExceededError(reason)
 }
 
 /** Runs `work`; if it exceeds the limits, returns the result of `otherwise` instead. */
-export const unlessOutOfLimits = <T>(work: () => T, otherwise: () => T): T => {
+export const withLimitFallback = <T>(work: () => T, otherwise: () => T): T => {
   try {
     return work()
   } catch (error) {
-    if (error instanceof OutOfLimits) return otherwise()
+    if (error instanceof LimitExceededError) return otherwise()
     throw error
   }
 }
@@ -26,13 +26,13 @@ export const unlessOutOfLimits = <T>(work: () => T, otherwise: () => T): T => {
 /**
  * Runs a search for violations. If it exceeds the limits after finding one, the error is swallowed so that the violation is
  * still reported.
- * @throws OutOfLimits
+ * @throws LimitExceededError
  */
 export const searchKeepingViolations = (search: () => void, isViolated: () => boolean): void => {
   try {
     search()
   } catch (error) {
-    if (!(error instanceof OutOfLimits && isViolated())) throw error
+    if (!(error instanceof LimitExceededError && isViolated())) throw error
   }
 }
 
@@ -40,7 +40,7 @@ export const searchKeepingViolations = (search: () => void, isViolated: () => bo
 const STEPS_PER_POLL = 1 << 14
 
 /** Tracks a check's memory use and polls the limits periodically. */
-export class Meter {
+export class ResourceMeter {
   private steps = 0
 
   constructor(
@@ -49,33 +49,33 @@ export class Meter {
     public bytes = 0,
   ) {}
 
-  /** Accounts for allocated bytes (negative for freed ones) and checks the limits. @throws OutOfLimits */
+  /** Accounts for allocated bytes (negative for freed ones) and checks the limits. @throws LimitExceededError */
   hold(bytes: number): void {
     this.bytes += bytes
     this.poll()
   }
 
-  /** Call once per iteration of a loop whose body takes about 100 ns. @throws OutOfLimits */
+  /** Call once per iteration of a loop whose body takes about 100 ns. @throws LimitExceededError */
   step(): void {
     if (++this.steps % STEPS_PER_POLL === 0) this.poll()
   }
 
-  /** Call between phases, and in loops with slow iterations. @throws OutOfLimits */
+  /** Call between phases, and in loops with slow iterations. @throws LimitExceededError */
   poll(): void {
     checkLimits(this.limits, this.bytes)
   }
 }
 
 /**
- * Runs a check, and turns OutOfLimits and NotInModel into an unknown verdict.
+ * Runs a check, and turns LimitExceededError and UnsupportedOperationError into an unknown verdict.
  * @param reader the model or checker to name if an operation cannot be read
  */
 export const runWithinLimits = (reader: string, check: () => Verdict): Verdict => {
   try {
     return check()
   } catch (error) {
-    if (error instanceof OutOfLimits) return { valid: 'unknown', reason: error.message }
-    if (error instanceof NotInModel)
+    if (error instanceof LimitExceededError) return { valid: 'unknown', reason: error.message }
+    if (error instanceof UnsupportedOperationError)
       return { valid: 'unknown', reason: `${reader} cannot read this history: ${error.message}` }
     throw error
   }

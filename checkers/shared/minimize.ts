@@ -1,7 +1,7 @@
 /** Minimizes a set of operations that violates a model. */
 
 import { type History, HistoryBuilder, NONE } from '../core/history/history.ts'
-import { unlessOutOfLimits } from './limits.ts'
+import { withLimitFallback } from './limits.ts'
 
 /**
  * Shrinks `items` to a subset that still violates the model and from which no single item can be removed.
@@ -10,7 +10,7 @@ import { unlessOutOfLimits } from './limits.ts'
  * quarter, and so on, and finally single items until nothing changes. If only items 2 and 7 of 1…8 are needed, neither half
  * can go; the pairs (3, 4) and (5, 6) can, and then 1 and 8.
  *
- * If k of n items are needed, this takes O(k log n) calls of `violates`. If `violates` throws OutOfLimits, the smallest
+ * If k of n items are needed, this takes O(k log n) calls of `violates`. If `violates` throws LimitExceededError, the smallest
  * subset found so far is returned.
  * @param without removes `dropped` from `kept`. It may also remove dependent items, such as the reads of a dropped write,
  * which would otherwise form a new violation.
@@ -35,7 +35,7 @@ export const minimize = <T>(
       removeBlocks(1)
     }
   }
-  unlessOutOfLimits(removeAll, () => {})
+  withLimitFallback(removeAll, () => {})
   return kept
 }
 

@@ -7,24 +7,24 @@ import { FAIL, type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core
 import { internKey } from '../core/maps.ts'
 import {
   type Model,
-  NotInModel,
   type Part,
   type Primitive,
   type RecordedOperation,
+  UnsupportedOperationError,
 } from '../core/model.ts'
 import { sortedIndices } from './sorting.ts'
 
 /** The completion position of an indeterminate operation, which may take effect at any time after its invocation, or never. */
 export const NEVER = 2 ** 31 - 1
 
-/** Splits a history into one `Part` per independent object, ordered by first invocation. @throws NotInModel */
+/** Splits a history into one `Part` per independent object, ordered by first invocation. @throws UnsupportedOperationError */
 export const splitIntoParts = <S, O>(history: History, model: Model<S, O>): readonly Part<O>[] => {
   const { whole, group, keys } = readOperations(history, model)
   if (keys.length === 1) return [{ ...whole, key: keys[0] }]
   return splitByGroup(whole, group).map((part, at) => ({ ...part, key: keys[at] }))
 }
 
-/** Parses all operations of a history into a single `Part`, and also returns each operation's key number. @throws NotInModel */
+/** Parses all operations of a history into a single `Part`, and also returns each operation's key number. @throws UnsupportedOperationError */
 export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
   const { type, partner, key } = history.columns
   const ops: O[] = []
@@ -59,7 +59,7 @@ export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
   return { whole, group: group.slice(0, length), keys: [...numbers.keys()] }
 }
 
-/** Builds the `Part` of one key from the operations invoked at these ascending positions. @throws NotInModel */
+/** Builds the `Part` of one key from the operations invoked at these ascending positions. @throws UnsupportedOperationError */
 export const readPart = <S, O>(
   history: History,
   model: Model<S, O>,
@@ -78,7 +78,7 @@ export const readPart = <S, O>(
 const hasKnownOutcome = ({ columns: { type, partner } }: History, position: number): boolean =>
   type[partner[position]!] === OK || type[partner[position]!] === FAIL
 
-/** Parses the operation invoked at a position. Returns undefined if it is irrelevant to the model. @throws NotInModel */
+/** Parses the operation invoked at a position. Returns undefined if it is irrelevant to the model. @throws UnsupportedOperationError */
 export const readOperation = <S, O>(
   history: History,
   model: Model<S, O>,
@@ -91,8 +91,8 @@ export const readOperation = <S, O>(
     const op = model.operation(recorded)
     return op !== undefined && recorded.outcome === 'info' && model.pure(op) ? undefined : op
   } catch (error) {
-    if (!(error instanceof NotInModel)) throw error
-    throw new NotInModel(`operation ${columns.index[position]}: ${error.message}`)
+    if (!(error instanceof UnsupportedOperationError)) throw error
+    throw new UnsupportedOperationError(`operation ${columns.index[position]}: ${error.message}`)
   }
 }
 

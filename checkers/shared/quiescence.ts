@@ -5,7 +5,7 @@
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
-import { findObservations, nameEpisode, readEpisodes } from './fault-events.ts'
+import { findObservations, formatEpisodeName, readEpisodes } from './fault-events.ts'
 
 /** A read that completed with `ok`. */
 export interface CompletedRead {
@@ -54,14 +54,14 @@ const delaysQuiescence = (value: unknown): boolean => {
 /** The reason why the history never becomes quiescent, if a fault was not healed. */
 export const explainUnhealedFault = (history: History): string | undefined => {
   const open = readEpisodes(history).find(({ healedAt }) => healedAt === undefined)
-  return open === undefined ? undefined : `the fault ${nameEpisode(open)} was not healed`
+  return open === undefined ? undefined : `the fault ${formatEpisodeName(open)} was not healed`
 }
 
 /**
  * Whether the run was cut off before its final reads completed. If so, a missing write may only be late, not lost. Histories
  * from other tools record no phases and count as complete.
  */
-export const isCutOff = (history: History): boolean =>
+export const endedBeforeFinalReads = (history: History): boolean =>
   (findObservations(history, 'phase').at(-1)?.phase ?? 'end') !== 'end'
 
 /** An event to append to a history that is still being written, so that checkers treat it as cut off. */
@@ -75,7 +75,9 @@ export const RUN_IN_PROGRESS_EVENT = {
 /** Returns the reason why the last reads may not show the final state: a fault was not healed, or the run was cut off. */
 export const explainMissingQuiescence = (history: History): string | undefined =>
   explainUnhealedFault(history) ??
-  (isCutOff(history) ? 'the run ended before replicas had time to converge' : undefined)
+  (endedBeforeFinalReads(history)
+    ? 'the run ended before replicas had time to converge'
+    : undefined)
 
 /** The nodes that the history names, sorted. */
 export const listNodes = ({ nodeNames }: History): readonly string[] => [...nodeNames].sort()

@@ -9,10 +9,10 @@ import {
   NONE,
 } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
-import { NotInModel } from '../core/model.ts'
+import { UnsupportedOperationError } from '../core/model.ts'
 import { defineChecker, makeVerdict, unexpectedOperationError } from './define-checker.ts'
 import { makeAnomaly } from './format.ts'
-import type { Meter } from './limits.ts'
+import type { ResourceMeter } from './limits.ts'
 import { explainUnhealedFault, findLastFault } from './quiescence.ts'
 
 /** One operation on a key, as the rules of `defineRuleChecker` see it. */
@@ -34,7 +34,7 @@ export interface RuleContext<C extends Call> {
   /** The successful reads and all other operations, each in invocation order. */
   readonly reads: readonly KeyOperation<CallValue<C, 'read'>>[]
   readonly updates: readonly KeyOperation<CallValue<C, Exclude<C['f'], 'read'>>>[]
-  readonly meter: Meter
+  readonly meter: ResourceMeter
   /** Whether `a` completed before `b` was invoked, by at least `byMs`. */
   precedes(a: KeyOperation, b: KeyOperation, byMs?: number): boolean
   /** Whether `read` was invoked at least `graceMs` after both the completion of `since` and the last heal. */
@@ -105,7 +105,7 @@ export const defineRuleChecker = <C extends Call>(
     )
   })
 
-const readSteps = (history: History, shapes: Shapes<Call>, meter: Meter) => {
+const readSteps = (history: History, shapes: Shapes<Call>, meter: ResourceMeter) => {
   const { type, process, partner } = history.columns
   const byKey = new Map<Key | undefined, KeyOperation<never>[]>()
   for (let start = 0; start < history.length; start++) {
@@ -119,7 +119,9 @@ const readSteps = (history: History, shapes: Shapes<Call>, meter: Meter) => {
     const value = ((outcome === 'ok' ? completion!.value : undefined) ?? invoke.value) as never
     const [expected, fits] = shapes[f]!
     if (value === null || value === undefined || !fits(value))
-      throw new NotInModel(`operation ${index}: the value of this ${f} must be ${expected}`)
+      throw new UnsupportedOperationError(
+        `operation ${index}: the value of this ${f} must be ${expected}`,
+      )
     const end = outcome === 'info' || partner[start] === NONE ? Infinity : partner[start]!
     appendTo(byKey, key, { f, process: process[start]!, value, outcome, start, end })
     meter.bytes += 100

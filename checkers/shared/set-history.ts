@@ -2,7 +2,7 @@
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import { requireAcknowledgements } from '../core/results.ts'
 import { readList, unexpectedOperationError } from './define-checker.ts'
-import type { Meter } from './limits.ts'
+import type { ResourceMeter } from './limits.ts'
 import type { CompletedRead } from './quiescence.ts'
 import { VersionTable } from './registers/versions.ts'
 
@@ -21,12 +21,12 @@ export interface SetHistory {
 /**
  * Extracts the updates and reads of a set history. O(operations + total length of the reads).
  * @param kinds the allowed update operations, such as `add`, `remove`
- * @throws NotInModel
+ * @throws UnsupportedOperationError
  */
 export const readSetHistory = (
   history: History,
   kinds: readonly string[],
-  meter: Meter,
+  meter: ResourceMeter,
 ): SetHistory => {
   const { type, process, f, key, partner, value } = history.columns
   // An add that returns false found the element already present, so it counts as acknowledged.

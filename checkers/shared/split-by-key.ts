@@ -3,7 +3,7 @@
  * the same `f`s as the keyed operations; otherwise the history is rejected.
  */
 import { type History, INVOKE, type Key, NEMESIS, NONE } from '../core/history/history.ts'
-import { NotInModel } from '../core/model.ts'
+import { UnsupportedOperationError } from '../core/model.ts'
 
 /** The subhistory of one key, including all nemesis events. */
 export interface KeyHistory {
@@ -20,7 +20,7 @@ export const hasKeys = ({ keys, columns: { key, process } }: History): boolean =
 
 /**
  * Yields each key's subhistory lazily. O(events + keys · nemesis events).
- * @throws NotInModel if some operations have no key and it is unclear which object they apply to
+ * @throws UnsupportedOperationError if some operations have no key and it is unclear which object they apply to
  */
 export function* splitByKey(history: History): Generator<KeyHistory, void> {
   const groups = numberKeys(history)
@@ -68,7 +68,7 @@ const rejectMissingKeys = (
   )
   if (firstUnkeyed === undefined || keyed.size === 0) return
   if (keyed.has(firstUnkeyed[0]) && keyed.size === unkeyed.size) return
-  throw new NotInModel(
+  throw new UnsupportedOperationError(
     `operation ${index[firstUnkeyed[1]]}: ${fs[firstUnkeyed[0]]} without a key, and other operations have one: ` +
       'expected a key with all of them, or the same kinds of operations with and without one',
   )

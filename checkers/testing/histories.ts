@@ -13,7 +13,7 @@ import { restrictHistory } from '../shared/minimize.ts'
 import { type GeneratedCall, interleave } from './interleavings.ts'
 
 /** Parses lines of the form `PROCESS TYPE F[@KEY] [VALUE] [!ERROR]`, where VALUE is JSON: `0 invoke write@x 1`. */
-export const lines = (...text: readonly string[]): History =>
+export const parseHistoryLines = (...text: readonly string[]): History =>
   History.from(
     text.map((line): EventInput => {
       const [, process, type, f, key, value, error] =

@@ -17,7 +17,7 @@ const nested = (depth: number): unknown => (depth === 0 ? 1 : [nested(depth - 1)
 /** `String()`, `Number()`, `<` and template literals throw a TypeError for this object. */
 const unprintable = objectWith('toString', 1)
 
-export const oddValues: readonly unknown[] = [
+export const edgeCaseValues: readonly unknown[] = [
   null,
   true,
   false,
@@ -67,9 +67,9 @@ export interface JsonEdit {
  * Generates lists of one to three random edits.
  * @param more additional unusual values, specific to the format under test
  */
-export const oddEdits = (more: readonly unknown[] = []): fc.Arbitrary<readonly JsonEdit[]> => {
+export const edgeCaseEdits = (more: readonly unknown[] = []): fc.Arbitrary<readonly JsonEdit[]> => {
   const value = fc.oneof(
-    { weight: 5, arbitrary: fc.constantFrom(...oddValues, ...more) },
+    { weight: 5, arbitrary: fc.constantFrom(...edgeCaseValues, ...more) },
     { weight: 1, arbitrary: fc.constant(unprintable) },
   )
   const edit = fc.record({

@@ -178,7 +178,7 @@ const multiRegisterSubject: TestedDataType<Registers> = {
 }
 
 /** The generator and the correct implementation of each data type in this file. */
-export const collectionSubjects: readonly TestedDataType<unknown>[] = [
+export const collectionDataTypes: readonly TestedDataType<unknown>[] = [
   ...collections,
   setSubject,
   counterSubject,

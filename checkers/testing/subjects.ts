@@ -8,7 +8,7 @@ import type { TestedDataType } from './histories.ts'
 type Value = number | null
 const value = fc.nat(2)
 /** A compare-and-set register. A failed compare-and-set may report the value that it found. */
-export const casSubject: TestedDataType<Value> = {
+export const casRegisterDataType: TestedDataType<Value> = {
   model: casRegister,
   initial: null,
   call: fc.oneof(
@@ -32,14 +32,14 @@ export const casSubject: TestedDataType<Value> = {
 }
 
 /** A register without compare-and-set. */
-export const registerSubject: TestedDataType<Value> = {
-  ...casSubject,
+export const registerDataType: TestedDataType<Value> = {
+  ...casRegisterDataType,
   model: register,
-  call: casSubject.call.filter(({ f }) => f !== 'cas'),
+  call: casRegisterDataType.call.filter(({ f }) => f !== 'cas'),
 }
 
 /** A key-value store with append. */
-export const kvSubject: TestedDataType<string> = {
+export const kvDataType: TestedDataType<string> = {
   model: kv,
   initial: '',
   call: fc.record({

@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import { History } from '../core/history/history.ts'
 import { interleave } from './interleavings.ts'
-import { casSubject } from './subjects.ts'
+import { casRegisterDataType } from './subjects.ts'
 
 /** `unknown` and `wrong` are the percentages of indeterminate operations and of wrong results. */
 export interface ErrorRates {
@@ -48,7 +48,7 @@ export const uniqueWriteHistories = (
           return { f, key, value: [from, expects === 5 ? from : ++installed] }
         },
         perform: (call) => {
-          const result = casSubject.perform(values.get(call.key) ?? null, call)
+          const result = casRegisterDataType.perform(values.get(call.key) ?? null, call)
           values.set(call.key, result.state)
           return result
         },

@@ -2,7 +2,7 @@
 import type { Verdict } from '../core/checker.ts'
 
 /** The types of a verdict's anomalies, in reported order. */
-export const typesOf = (verdict: Verdict): readonly string[] =>
+export const listAnomalyTypes = (verdict: Verdict): readonly string[] =>
   verdict.valid === false ? verdict.anomalies.map(({ type }) => type) : []
 
 /**
@@ -11,6 +11,6 @@ export const typesOf = (verdict: Verdict): readonly string[] =>
  */
 export const summarizeVerdict = (verdict: Verdict) => ({
   verdict,
-  types: typesOf(verdict).toSorted(),
+  types: listAnomalyTypes(verdict).toSorted(),
   not: verdict.stats?.not,
 })

@@ -12,7 +12,7 @@ import { type History, OK } from '../core/history/history.ts'
 import { withRules } from '../core/rule.ts'
 import { pickIsolationRules } from '../rules/transactions.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
-import type { Meter } from '../shared/limits.ts'
+import type { ResourceMeter } from '../shared/limits.ts'
 import {
   findSingleWriters,
   listReadWriteSets,
@@ -24,7 +24,7 @@ import { formatKey, operation, toInvocationIndexes } from './isolation/describe.
 import { precedesInRealTime } from './isolation/orders.ts'
 import {
   asTransactions,
-  isPlainOperation,
+  hasOnlyPlainOperations,
   parseReadRows,
   toRowKey,
   unexpectedPlainOperation,
@@ -43,7 +43,7 @@ interface CausalReverse {
  * Converts plain reads and writes to transactions. A plain read lists only the rows that it saw, so this adds a read of nil
  * for one missing row: the row whose write was acknowledged first. One row is enough to prove a causal reverse.
  */
-const convertWithMissedRows = (history: History, meter: Meter): History => {
+const convertWithMissedRows = (history: History, meter: ResourceMeter): History => {
   const written = [...history.operations()]
     .filter(({ invoke, outcome }) => invoke.f === 'write' && outcome === 'ok')
     .toSorted((a, b) => a.completion!.index - b.completion!.index)
@@ -109,7 +109,9 @@ const describeReverse = (
 export const causalReverseChecker = withRules(
   pickIsolationRules('real-time'),
   definePerKeyChecker('causal-reverse', (history, meter) => {
-    const converted = isPlainOperation(history) ? convertWithMissedRows(history, meter) : history
+    const converted = hasOnlyPlainOperations(history)
+      ? convertWithMissedRows(history, meter)
+      : history
     const transactions = buildTransactionColumns(converted, 'rw-register')
     const { writer, unknownReason } = findSingleWriters(transactions)
     const found: CausalReverse[] = []

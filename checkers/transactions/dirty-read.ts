@@ -22,7 +22,7 @@ import {
 } from './isolation/describe.ts'
 import {
   asTransactions,
-  isPlainOperation,
+  hasOnlyPlainOperations,
   parseReadRows,
   unexpectedPlainOperation,
 } from './isolation/plain.ts'
@@ -116,7 +116,7 @@ const describeInconsistentRead = (
 export const dirtyReadChecker = withRules(
   pickIsolationRules('read-skew', 'aborted-read'),
   definePerKeyChecker('dirty-read', (history, meter) => {
-    const converted = isPlainOperation(history) ? convertToRowTransactions(history) : history
+    const converted = hasOnlyPlainOperations(history) ? convertToRowTransactions(history) : history
     const transactions = buildTransactionColumns(converted, 'rw-register')
     const writers = new WriterIndex(transactions)
     const writer = makeWriterLookup(transactions, writers)

@@ -5,7 +5,7 @@ import { type Checker, unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import { by, createHistoryBuilders, fail, info } from '../testing/transactions.ts'
-import { typesOf } from '../testing/verdicts.ts'
+import { listAnomalyTypes } from '../testing/verdicts.ts'
 import { writtenOnceHistories } from '../testing/written-once.ts'
 import { causalReverseChecker } from './causal-reverse.ts'
 import { dirtyReadChecker } from './dirty-read.ts'
@@ -18,7 +18,7 @@ const lists = createHistoryBuilders('list-append').oneByOne
 
 const numRuns = propertyRuns(400)
 
-const anomalyTypes = (checker: Checker, one: History) => typesOf(checker(one, unlimited))
+const anomalyTypes = (checker: Checker, one: History) => listAnomalyTypes(checker(one, unlimited))
 
 /** A committed transaction with its reads and the keys that it wrote. */
 interface CommittedTransaction {

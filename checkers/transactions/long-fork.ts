@@ -13,7 +13,7 @@ import { appendTo } from '../core/maps.ts'
 import { withRules } from '../core/rule.ts'
 import { pickIsolationRules } from '../rules/transactions.ts'
 import { defineChecker, makeVerdict } from '../shared/define-checker.ts'
-import type { Meter } from '../shared/limits.ts'
+import type { ResourceMeter } from '../shared/limits.ts'
 import { findSingleWriters, listReadWriteSets } from './isolation/accesses.ts'
 import { buildTransactionColumns, NULL_CODE, type TransactionColumns } from './isolation/columns.ts'
 import { formatKey, operation, toInvocationIndexes } from './isolation/describe.ts'
@@ -29,7 +29,7 @@ interface Read {
 
 const groupReadsByKeys = (
   transactions: TransactionColumns,
-  meter: Meter,
+  meter: ResourceMeter,
 ): ReadonlyMap<string, readonly Read[]> => {
   const groups = new Map<string, Read[]>()
   for (const { one, reads, writes } of listReadWriteSets(transactions)) {

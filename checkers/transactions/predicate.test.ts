@@ -1,16 +1,16 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
-import { lines } from '../testing/histories.ts'
+import { parseHistoryLines } from '../testing/histories.ts'
 import { propertyRuns } from '../testing/runs.ts'
-import { typesOf } from '../testing/verdicts.ts'
+import { listAnomalyTypes } from '../testing/verdicts.ts'
 import { createPredicateChecker, predicateChecker } from './predicate.ts'
 
 const numRuns = propertyRuns(200)
 
 describe('predicate', () => {
   test('reports two successful inserts for one key as G2', () => {
-    const history = lines(
+    const history = parseHistoryLines(
       '0 invoke insert@1 {"table":"a","row":2}',
       '1 invoke insert@1 {"table":"b","row":3}',
       '0 ok insert@1 {"table":"a","row":2}',
@@ -32,7 +32,7 @@ describe('predicate', () => {
   test('a scan that finds the row of a failed insert is an aborted read', () => {
     const judge = (outcome: string) =>
       createPredicateChecker('read-committed')(
-        lines(
+        parseHistoryLines(
           '0 invoke insert@1 {"table":"a","row":2}',
           '1 invoke scan@1',
           '1 ok scan@1 [[2],[2]]',
@@ -40,12 +40,15 @@ describe('predicate', () => {
         ),
         unlimited,
       )
-    expect(['fail', 'info', 'ok'].map(judge).map(typesOf)).toEqual([['G1a'], [], []])
+    expect(['fail', 'info', 'ok'].map(judge).map(listAnomalyTypes)).toEqual([['G1a'], [], []])
   })
 
   test('names only two of many conflicting inserts', () => {
     const inserts = Array.from({ length: 5 }, (_, at) => `${at} invoke insert@1`)
-    const history = lines(...inserts, ...inserts.map((one) => one.replace('invoke', 'ok')))
+    const history = parseHistoryLines(
+      ...inserts,
+      ...inserts.map((one) => one.replace('invoke', 'ok')),
+    )
     expect(predicateChecker(history, unlimited)).toMatchObject({
       anomalies: [
         {
@@ -59,7 +62,7 @@ describe('predicate', () => {
   })
 
   test('reports a row that appears within a transaction as a phantom', () => {
-    const history = lines('0 invoke scan@1', '0 ok scan@1 [[],[2]]')
+    const history = parseHistoryLines('0 invoke scan@1', '0 ok scan@1 [[],[2]]')
     expect(predicateChecker(history, unlimited)).toMatchObject({
       anomalies: [
         {
@@ -73,27 +76,29 @@ describe('predicate', () => {
   })
 
   test('counts but does not report anomalies that the level allows', () => {
-    const skew = lines(
+    const skew = parseHistoryLines(
       '0 invoke insert@1 {"table":"a","row":2}',
       '1 invoke insert@1 {"table":"b","row":3}',
       '0 ok insert@1 {"table":"a","row":2}',
       '1 ok insert@1 {"table":"b","row":3}',
     )
-    const phantom = lines('0 invoke scan@1', '0 ok scan@1 [[],[2]]')
+    const phantom = parseHistoryLines('0 invoke scan@1', '0 ok scan@1 [[],[2]]')
     const at = (level: string) =>
       [skew, phantom].map((one) => createPredicateChecker(level)(one, unlimited))
     const [allowed, forbidden] = at('snapshot-isolation')
     expect(allowed).toMatchObject({ valid: true, stats: { G2: 1 } })
-    expect(typesOf(forbidden!)).toEqual(['phantom'])
+    expect(listAnomalyTypes(forbidden!)).toEqual(['phantom'])
     expect(at('read-committed').map(({ valid }) => valid)).toEqual([true, true])
     expect(at('strict-serializable').map(({ valid }) => valid)).toEqual([false, false])
   })
 
   test('explains why a malformed scan cannot be checked', () => {
-    expect(predicateChecker(lines('0 invoke scan@1', '0 ok scan@1 [1]'), unlimited)).toMatchObject({
+    expect(
+      predicateChecker(parseHistoryLines('0 invoke scan@1', '0 ok scan@1 [1]'), unlimited),
+    ).toMatchObject({
       reason: expect.stringContaining('value [1]: expected two lists of rows'),
     })
-    expect(predicateChecker(lines('0 invoke scan'), unlimited)).toMatchObject({
+    expect(predicateChecker(parseHistoryLines('0 invoke scan'), unlimited)).toMatchObject({
       reason: expect.stringContaining('no key: expected that of the rows'),
     })
   })
@@ -110,14 +115,14 @@ describe('predicate', () => {
     })
     fc.assert(
       fc.property(fc.array(step, { maxLength: 6 }), (steps) => {
-        const history = lines(
+        const history = parseHistoryLines(
           ...steps.flatMap(({ key, f, type, first, second, table, otherTableOnly }, process) => [
             `${process} invoke ${f}@${key} ${JSON.stringify({ table, otherTableOnly })}`,
             `${process} ${type} ${f}@${key} ${JSON.stringify(f === 'scan' ? [first, second] : null)}`,
           ]),
         )
         const ok = steps.filter(({ type }) => type === 'ok')
-        const found = typesOf(predicateChecker(history, unlimited))
+        const found = listAnomalyTypes(predicateChecker(history, unlimited))
         const inserts = ok.filter(({ f }) => f === 'insert')
         // Serially, an insert succeeds only if it precedes every insert whose row it would find.
         const precedes = (one: (typeof ok)[number], other: typeof one): boolean =>

@@ -12,7 +12,7 @@
 import type { Anomaly, Checker, CheckerPlugin } from '../core/checker.ts'
 import { type History, INVOKE, type Key, NEMESIS, NONE, OK } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
-import { NotInModel, primitive, show } from '../core/model.ts'
+import { primitive, show, UnsupportedOperationError } from '../core/model.ts'
 import { withRules } from '../core/rule.ts'
 import { predicateRules } from '../rules/invariants.ts'
 import { defineChecker, makeVerdict, unexpectedOperationError } from '../shared/define-checker.ts'
@@ -55,7 +55,7 @@ const findPhantoms = (
   const { value, index, process } = history.columns
   const found = value.at(completion)
   if (!isScan(found))
-    throw new NotInModel(
+    throw new UnsupportedOperationError(
       `operation ${index[completion]}: value ${JSON.stringify(found)}: expected two lists of rows`,
     )
   const [first, second] = [found[0].map(primitive), found[1].map(primitive)]
@@ -125,7 +125,9 @@ export const createPredicateChecker = (level: string): Checker =>
         if (name !== 'insert' && name !== 'scan')
           throw unexpectedOperationError(history, position, '"insert" or "scan"')
         if (key[position] === NONE)
-          throw new NotInModel(`operation ${index[position]}: no key: expected that of the rows`)
+          throw new UnsupportedOperationError(
+            `operation ${index[position]}: no key: expected that of the rows`,
+          )
         const completion = partner[position]!
         if (completion === NONE || type[completion] !== OK) continue
         const rowKey = history.keys[key[position]!]!

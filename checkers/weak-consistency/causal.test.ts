@@ -10,7 +10,7 @@ import {
 } from '../testing/histories.ts'
 import { type CheckerWithOracle, type LevelName, weakLevels } from '../testing/levels.ts'
 import { assertWithCoverage, propertyRuns } from '../testing/runs.ts'
-import { casSubject } from '../testing/subjects.ts'
+import { casRegisterDataType } from '../testing/subjects.ts'
 import { weakHistories } from '../testing/weak-histories.ts'
 
 const runs = propertyRuns(80)
@@ -161,7 +161,7 @@ describe('implications between levels', () => {
   test('a linearizable history violates no level', () => {
     let linearizable = 0
     assertWithCoverage(
-      fc.property(randomHistories(casSubject, 6), (history) => {
+      fc.property(randomHistories(casRegisterDataType, 6), (history) => {
         if (!bruteForceLinearizable(history, casRegister)) return
         linearizable++
         for (const name of names) expect(judge(name, history)).not.toBe(false)

@@ -17,7 +17,7 @@ import { objectRules, sessionRules } from '../rules/registers.ts'
 import { type RegisterColumns, toRegisterColumns } from '../shared/registers/registers.ts'
 import { sequential } from '../strong-consistency/sequential/index.ts'
 import { describeAction, describeProcess } from './causality/describe-operation.ts'
-import { buildRegisterSessions, THIN_AIR, withWitnesses } from './causality/sessions.ts'
+import { buildRegisterSessions, THIN_AIR, withWitnessReads } from './causality/sessions.ts'
 
 /** Returns the checker for a register model, or the reason why another model is not supported. */
 const against = (model: Model): Checker | string =>
@@ -89,7 +89,7 @@ const collectProofOperations = (
   const { index } = all.history.columns
   const isNamed = (row: number): boolean => named.has(index[all.start[row]!]!)
   const known = [...sessions.row.keys()].filter((op) => isNamed(sessions.row[op]!))
-  const rows = new Set(withWitnesses(sessions, known).map((op) => sessions.row[op]!))
+  const rows = new Set(withWitnessReads(sessions, known).map((op) => sessions.row[op]!))
   for (let row = 0; row < all.size; row++) if (isNamed(row)) rows.add(row)
   return {
     rows: [...rows].sort((a, b) => a - b),

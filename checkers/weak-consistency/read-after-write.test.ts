@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
-import { lines, restrictToOperations } from '../testing/histories.ts'
+import { parseHistoryLines, restrictToOperations } from '../testing/histories.ts'
 import { interleavings } from '../testing/interleavings.ts'
 import { propertyRuns } from '../testing/runs.ts'
 import readAfterWrite from './read-after-write.ts'
@@ -14,7 +14,11 @@ const run = (process: number, f: string, value: unknown = null): string[] => [
 ]
 
 test('a read of a deleted value is stale, and the proof has the write, the delete and the read', () => {
-  const history = lines(...run(0, 'write', 1), ...run(1, 'delete'), ...run(2, 'read', 1))
+  const history = parseHistoryLines(
+    ...run(0, 'write', 1),
+    ...run(1, 'delete'),
+    ...run(2, 'read', 1),
+  )
   expect(check(history)).toMatchObject({
     valid: false,
     anomalies: [
@@ -30,7 +34,9 @@ test('a read of a deleted value is stale, and the proof has the write, the delet
 
 test('reads may disagree on whether an unfinished write has happened', () => {
   const reads = [...run(1, 'read', 2), ...run(1, 'read', 1)]
-  expect(check(lines(...run(0, 'write', 1), '0 invoke write 2', ...reads)).valid).toBe(true)
+  expect(check(parseHistoryLines(...run(0, 'write', 1), '0 invoke write 2', ...reads)).valid).toBe(
+    true,
+  )
 })
 
 test.each([
@@ -38,21 +44,25 @@ test.each([
   ['the only read came before the write', [...run(1, 'read'), ...run(0, 'write', 1)]],
   ['no write was acknowledged', ['0 invoke write 1', '0 info write 1', ...run(1, 'read')]],
 ])('a history is unknown if %s', (_, events) => {
-  expect(check(lines(...events))).toMatchObject({ valid: 'unknown', code: 'vacuous' })
+  expect(check(parseHistoryLines(...events))).toMatchObject({ valid: 'unknown', code: 'vacuous' })
 })
 
 test('a value that no client wrote is a phantom, even if no write was acknowledged', () => {
-  expect(check(lines(...run(1, 'read', 7)))).toMatchObject({ anomalies: [{ type: 'phantom' }] })
+  expect(check(parseHistoryLines(...run(1, 'read', 7)))).toMatchObject({
+    anomalies: [{ type: 'phantom' }],
+  })
 })
 
 test('a slow write that ends last does not excuse a stale read', () => {
   const writes = ['0 invoke write 1', ...run(1, 'write', 2), ...run(1, 'write', 3), '0 ok write 1']
-  expect(check(lines(...writes, ...run(2, 'read', 2))).valid).toBe(false)
+  expect(check(parseHistoryLines(...writes, ...run(2, 'read', 2))).valid).toBe(false)
 })
 
 test('a failed compare-and-set that reports a stale value is a stale read', () => {
   const cas = ['1 invoke cas [2,3]', '1 fail cas [2,3,1]']
-  expect(check(lines(...run(0, 'write', 1), ...run(0, 'write', 2), ...cas)).valid).toBe(false)
+  expect(check(parseHistoryLines(...run(0, 'write', 1), ...run(0, 'write', 2), ...cas)).valid).toBe(
+    false,
+  )
 })
 
 /** Counts the wrong reads by the definition, in O(n³). */

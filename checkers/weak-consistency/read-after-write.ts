@@ -15,7 +15,7 @@ import { withRules } from '../core/rule.ts'
 import { objectRules } from '../rules/registers.ts'
 import { definePerKeyChecker, makeVerdict } from '../shared/define-checker.ts'
 import { makeAnomaly } from '../shared/format.ts'
-import type { Meter } from '../shared/limits.ts'
+import type { ResourceMeter } from '../shared/limits.ts'
 import { type RegisterColumns, toRegisterColumns } from '../shared/registers/registers.ts'
 
 /** A read that no write explains. The fields are numbers of operations, or NONE. */
@@ -41,7 +41,7 @@ const check = withRules(
   }),
 )
 
-const findWrongReads = (registers: RegisterColumns, meter: Meter) => {
+const findWrongReads = (registers: RegisterColumns, meter: ResourceMeter) => {
   const { history, size, start, end, observed, installed, versions } = registers
   const operationAt = new Int32Array(history.length).fill(NONE)
   for (let op = 0; op < size; op++) {

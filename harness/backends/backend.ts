@@ -18,7 +18,7 @@ import type {
   SupportCheck,
 } from './cluster.ts'
 import type { RunControls, ShellRequest, StoppedRun } from './controls.ts'
-import type { BackendMemory } from './memory.ts'
+import type { BackendCache } from './memory.ts'
 import type { ProgramRun } from './shared/maelstrom/processes.ts'
 
 /**
@@ -59,7 +59,7 @@ export interface Target {
 }
 
 /** What a user wants to run. Before a run is planned, only the target and the named faults are known. */
-export interface Demand extends Partial<Pick<RunSpec, 'faults' | 'nodes' | 'schedule'>> {
+export interface RunRequirements extends Partial<Pick<RunSpec, 'faults' | 'nodes' | 'schedule'>> {
   readonly target: Target
 }
 
@@ -75,7 +75,7 @@ export interface OpenOptions {
   /** Given in a search. Wraps a starter so that consecutive runs share their cluster where that is safe. */
   readonly reuse?: ((starter: ClusterStarter) => ClusterStarter) | undefined
   /** Given if the run may share its beginning with earlier runs. */
-  readonly memory?: BackendMemory | undefined
+  readonly memory?: BackendCache | undefined
   /** Returns the end of an error message that names another backend for this run; empty if there is none. */
   advise(): string
 }
@@ -116,7 +116,7 @@ export interface Backend extends BackendTraits {
    * Says why no host could run this here, without looking at the host or starting anything.
    * @returns a sentence without its subject, such as "cannot simulate etcd"; undefined if the backend accepts
    */
-  refuse(demand: Demand): string | undefined
+  refuse(demand: RunRequirements): string | undefined
   /** Checks this host. A `missing` check rules out every run, and a `limited` one rules out the ability of its name. */
   probe(request: ProbeRequest): Promise<readonly SupportCheck[]>
   /** The thorough checks of `schism doctor`. Absent if the backend needs nothing from the host. */

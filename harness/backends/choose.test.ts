@@ -5,14 +5,19 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { type BackendName, backendNames } from '../../results/backends.ts'
 import type { Schedule } from '../../results/schedule.ts'
 import { listPlugInNames, loadCatalog } from '../base/catalog.ts'
-import { catchMessages, UsageError } from '../base/errors.ts'
+import { collectErrorMessages, UsageError } from '../base/errors.ts'
 import { random } from '../base/random.ts'
 import { hasPossiblePlan } from '../run/schedule/generate.ts'
 import { buildTopology } from '../run/schedule/topology.ts'
 import { drawRun } from '../search/hunt/draw.ts'
 import { resolveSystem } from '../targets/resolve.ts'
-import type { Demand, Target } from './backend.ts'
-import { chooseBackend, listAccepting, requireAccepted, toDemand } from './choose.ts'
+import type { RunRequirements, Target } from './backend.ts'
+import {
+  chooseBackend,
+  listCompatibleBackends,
+  requireCompatibleBackend,
+  toRunRequirements,
+} from './choose.ts'
 import { backends } from './index.ts'
 
 const catalog = await loadCatalog()
@@ -39,21 +44,23 @@ const targets: readonly Target[] = [...builtIn, ...Object.values(own)]
 const named = (name: string) => builtIn.find(({ spec }) => spec.system === name)!
 
 /** Each fault alone: once by its name, as in a hunt, and once with a plan, as in a test. */
-const listDemands = (target: Target): readonly Demand[] => {
+const listDemands = (target: Target): readonly RunRequirements[] => {
   const topology = buildTopology(target.system, target.system.sizes.default)
-  const ofFaults = [...target.catalog.faults].flatMap(([name, fault]): readonly Demand[] => {
-    if (!hasPossiblePlan(fault, topology)) return [{ target, faults: [name] }]
-    const episodes = [{ at: 0, for: 1, fault: name, plan: fault.plan(topology, random(1), 0) }]
-    return [
-      { target, faults: [name] },
-      { target, schedule: { episodes } as Schedule },
-    ]
-  })
+  const ofFaults = [...target.catalog.faults].flatMap(
+    ([name, fault]): readonly RunRequirements[] => {
+      if (!hasPossiblePlan(fault, topology)) return [{ target, faults: [name] }]
+      const episodes = [{ at: 0, for: 1, fault: name, plan: fault.plan(topology, random(1), 0) }]
+      return [
+        { target, faults: [name] },
+        { target, schedule: { episodes } as Schedule },
+      ]
+    },
+  )
   return [{ target }, ...ofFaults]
 }
 
-const findRefusal = (demand: Demand, backend: BackendName): string | undefined =>
-  catchMessages(() => requireAccepted(demand, backend))[0]
+const findRefusal = (demand: RunRequirements, backend: BackendName): string | undefined =>
+  collectErrorMessages(() => requireCompatibleBackend(demand, backend))[0]
 
 test('the table has every built-in system', () => {
   expect(builtIn).toHaveLength(listPlugInNames('systems').length)
@@ -69,7 +76,7 @@ describe.each(targets.map((target) => [target.spec.system, target] as const))('%
         if (refusal === undefined) continue
         const [, advised] = /; use --backend (\w+)$/.exec(refusal) ?? []
         const next = refusal.endsWith('; leave --backend out') ? 'hosts' : advised
-        if (next === undefined) expect(listAccepting(demand), refusal).toEqual([])
+        if (next === undefined) expect(listCompatibleBackends(demand), refusal).toEqual([])
         else expect(findRefusal(demand, next as BackendName), refusal).toBeUndefined()
       }
   })
@@ -77,7 +84,8 @@ describe.each(targets.map((target) => [target.spec.system, target] as const))('%
   test('the default backend accepts whatever any backend accepts', async () => {
     for (const demand of demands) {
       const chosen = chooseBackend(demand)
-      if (listAccepting(demand).length === 0) await expect(chosen).rejects.toThrow(UsageError)
+      if (listCompatibleBackends(demand).length === 0)
+        await expect(chosen).rejects.toThrow(UsageError)
       else expect(findRefusal(demand, await chosen)).toBeUndefined()
     }
   })
@@ -88,12 +96,12 @@ test.each([
   ['raft', named('raft')],
   ['a program', own.program],
 ])('a backend accepts every run that a hunt of %s draws for it', (_, target) => {
-  for (const { name: backend, listAbilities } of listAccepting({ target })) {
+  for (const { name: backend, listAbilities } of listCompatibleBackends({ target })) {
     const abilities = listAbilities(target)
     const hunt = { ...target.spec, backend, abilities, options: {}, timeLimitS: 10 }
     for (let seed = 1; seed <= 40; seed++) {
       const run = drawRun(hunt, seed, target.catalog)
-      expect(findRefusal(toDemand(run, target), backend), `seed ${seed}`).toBeUndefined()
+      expect(findRefusal(toRunRequirements(run, target), backend), `seed ${seed}`).toBeUndefined()
     }
   }
 })
@@ -101,7 +109,7 @@ test.each([
 const partitionAfter = (when: object) =>
   ({ episodes: [{ when, for: 1, fault: 'partition', plan: {} }] }) as Schedule
 
-test.each<readonly [Demand, BackendName, string]>([
+test.each<readonly [RunRequirements, BackendName, string]>([
   [
     { target: named('garage'), faults: ['corrupt'] },
     'lockstep',
@@ -150,7 +158,7 @@ test('a fault that the usual backend lacks moves the run, and a remark says so',
 
 test('each backend refuses every other kind of target', () => {
   for (const target of targets)
-    for (const { kinds } of listAccepting({ target }))
+    for (const { kinds } of listCompatibleBackends({ target }))
       expect(kinds.some((kind) => target[kind] !== undefined)).toBe(true)
 })
 

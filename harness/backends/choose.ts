@@ -5,11 +5,11 @@
 import type { BackendName } from '../../results/backends.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { UsageError } from '../base/errors.ts'
-import type { Backend, Demand, OpenOptions, Target } from './backend.ts'
+import type { Backend, OpenOptions, RunRequirements, Target } from './backend.ts'
 import type { Environment } from './cluster.ts'
 import { backends, findObstacle } from './index.ts'
 
-export interface Preferences {
+export interface BackendPreferences {
   /** The value of `--backend`, if given. */
   readonly asked?: BackendName | undefined
   /** Whether the simulation should come before containers. Called only if the system can be simulated. */
@@ -21,14 +21,17 @@ export interface Preferences {
 }
 
 /** The backends that accept a demand, in order of preference. */
-export const listAccepting = (demand: Demand): readonly Backend[] =>
+export const listCompatibleBackends = (demand: RunRequirements): readonly Backend[] =>
   Object.values(backends).filter((backend) => backend.refuse(demand) === undefined)
 
 /** The best other backend that accepts a demand. */
-export const findAlternative = (demand: Demand, backend: BackendName): BackendName | undefined =>
-  listAccepting(demand).find(({ name }) => name !== backend)?.name
+export const findAlternative = (
+  demand: RunRequirements,
+  backend: BackendName,
+): BackendName | undefined =>
+  listCompatibleBackends(demand).find(({ name }) => name !== backend)?.name
 
-const advise = (demand: Demand, backend: BackendName): string => {
+const advise = (demand: RunRequirements, backend: BackendName): string => {
   const other = findAlternative(demand, backend)
   if (other === undefined) return ''
   // `--hosts` implies its backend, so the option has no such value.
@@ -36,7 +39,7 @@ const advise = (demand: Demand, backend: BackendName): string => {
 }
 
 /** @throws UsageError with the reason and an alternative, if the backend refuses */
-export const requireAccepted = (demand: Demand, backend: BackendName): void => {
+export const requireCompatibleBackend = (demand: RunRequirements, backend: BackendName): void => {
   const refusal = backends[backend].refuse(demand)
   if (refusal !== undefined)
     throw new UsageError(`--backend ${backend}: ${refusal}${advise(demand, backend)}`)
@@ -44,7 +47,7 @@ export const requireAccepted = (demand: Demand, backend: BackendName): void => {
 
 const canRunServersOnVirtualTime = async (
   target: Target,
-  remark: Preferences['remark'],
+  remark: BackendPreferences['remark'],
 ): Promise<boolean> => {
   if (target.source === undefined) return false
   // The engine builds the images. If it is missing, the backend of containers explains that.
@@ -62,11 +65,11 @@ const canRunServersOnVirtualTime = async (
  * @throws UsageError if that backend refuses, or if all do
  */
 export const chooseBackend = async (
-  demand: Demand,
-  { asked, prefersSimulation, prefersVirtualTime, remark }: Preferences = {},
+  demand: RunRequirements,
+  { asked, prefersSimulation, prefersVirtualTime, remark }: BackendPreferences = {},
 ): Promise<BackendName> => {
   if (asked !== undefined) {
-    requireAccepted(demand, asked)
+    requireCompatibleBackend(demand, asked)
     return asked
   }
   const { target } = demand
@@ -78,7 +81,8 @@ export const chooseBackend = async (
     ...(isVirtual ? [backends.lockstep] : []),
   ]
   const order = new Set([...preferred, ...Object.values(backends)])
-  const findFirst = (wanted: Demand) => [...order].find((one) => one.refuse(wanted) === undefined)
+  const findFirst = (wanted: RunRequirements) =>
+    [...order].find((one) => one.refuse(wanted) === undefined)
   const usual = findFirst({ target })!
   const first = findFirst(demand)
   if (first === undefined)
@@ -94,7 +98,10 @@ export const chooseBackend = async (
 }
 
 /** The demand of a planned run. */
-export const toDemand = ({ nodes, schedule }: RunRecord, target: Target): Demand => ({
+export const toRunRequirements = (
+  { nodes, schedule }: RunRecord,
+  target: Target,
+): RunRequirements => ({
   target,
   nodes,
   schedule,
@@ -106,14 +113,14 @@ export const toDemand = ({ nodes, schedule }: RunRecord, target: Target): Demand
  * @throws UsageError as `chooseBackend` and `plan` do
  */
 export const planOnBackend = async <Planned extends { readonly run: RunRecord }>(
-  demand: Demand,
-  preferences: Preferences,
+  demand: RunRequirements,
+  preferences: BackendPreferences,
   plan: (backend: BackendName) => Planned,
 ): Promise<Planned> => {
   const remarks: string[] = []
   const remark = (line: string): void => void remarks.push(line)
   const planned = plan(await chooseBackend(demand, { ...preferences, remark }))
-  const whole = toDemand(planned.run, demand.target)
+  const whole = toRunRequirements(planned.run, demand.target)
   if (backends[planned.run.backend].refuse(whole) !== undefined)
     return plan(await chooseBackend(whole, preferences))
   for (const line of remarks) preferences.remark?.(line)
@@ -126,8 +133,8 @@ export const openBackend = async (
   target: Target,
   options: Omit<OpenOptions, 'advise'>,
 ): Promise<Environment> => {
-  const demand = toDemand(run, target)
-  requireAccepted(demand, run.backend)
+  const demand = toRunRequirements(run, target)
+  requireCompatibleBackend(demand, run.backend)
   return backends[run.backend].open(run, target, {
     ...options,
     advise: () => advise(demand, run.backend),

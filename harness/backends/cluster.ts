@@ -37,7 +37,7 @@ export interface ClusterRequest {
   readonly signal: AbortSignal
 }
 
-export interface NodeWatch {
+export interface ExitSubscription {
   /** Waits until all exits so far have been reported. Absent if exits are reported immediately. */
   flush?(): Promise<void>
   stop(): void
@@ -86,7 +86,7 @@ export interface ContainerAccess {
 export type Outage = Extract<Observation, { readonly kind: 'outage' }>
 
 /** Monitors the controller's connection to a cluster that runs outside its own process. */
-export interface ContactMonitor {
+export interface ConnectionMonitor {
   /** Aborts with an EnvironmentError when contact is lost for good. */
   readonly lost: AbortSignal
   /** Reports each outage when it ends. @returns a function that stops watching */
@@ -105,7 +105,7 @@ export interface LinkUse {
 export interface RunningCluster extends Cluster {
   /** Whether a program has written the `antithesis_setup` record, even one that has ended since. */
   isSetUp?(): Promise<boolean>
-  readonly contact?: ContactMonitor
+  readonly contact?: ConnectionMonitor
   /** Stand-ins for the system's clients, if those must run inside the cluster. */
   readonly clients?: System['clients']
   readonly setUp?: System['setUp']
@@ -119,7 +119,7 @@ export interface RunningCluster extends Cluster {
    */
   awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void>
   /** Starts to report crashes and protocol violations of nodes to `observe`. Absent if schism does not run the nodes. */
-  watchNodes?(observe: (observation: Observation) => void): NodeWatch
+  watchNodes?(observe: (observation: Observation) => void): ExitSubscription
   /** The last lines that a node's current process has printed. */
   readOutput?(node: string): Promise<readonly string[]>
   /** The load per core of the busiest machine that runs nodes. Absent if that is always this machine. */

@@ -11,7 +11,7 @@ export interface RunControls {
   /** Gets what the supervisor sees, with its time in ns. A recorded run takes the same steps as any other. */
   readonly record?: (event: RecordedEvent, time: number) => void
   /** Gets what code the nodes have run, when the cluster is removed. Such a run takes the same steps as any other. */
-  readonly onCode?: (code: CodeUse) => void
+  readonly onCode?: (code: ExecutedCodeInfo) => void
   /** `onCode` also gets the functions of Node programs. Unlike the other controls, this changes the run from its start. */
   readonly coversNode?: boolean
   /**
@@ -21,7 +21,7 @@ export interface RunControls {
   readonly stop?: { readonly atNs: number; visit(run: StoppedRun): Promise<number | undefined> }
 }
 
-export interface CodeUse {
+export interface ExecutedCodeInfo {
   /** The nodes that have run native code with several threads. `isOwn` says that the user has built it. */
   readonly threaded: readonly { readonly node: string; readonly isOwn: boolean }[]
   /** Whether any of the user's own nodes has run Node. */

@@ -1,16 +1,16 @@
 /** What backends keep from one run of a search for the next, such as snapshots. */
 
-export interface Kept {
+export interface BackendCacheEntry {
   /** Whether the last run has failed because of what was kept. It must then run again without. */
   hasMisled: boolean
   close(): Promise<void>
 }
 
-export class BackendMemory {
-  private readonly kept = new Map<new () => Kept, Kept>()
+export class BackendCache {
+  private readonly kept = new Map<new () => BackendCacheEntry, BackendCacheEntry>()
 
   /** Returns the one instance of a class. */
-  keep<T extends Kept>(Class: new () => T): T {
+  keep<T extends BackendCacheEntry>(Class: new () => T): T {
     if (!this.kept.has(Class)) this.kept.set(Class, new Class())
     return this.kept.get(Class) as T
   }

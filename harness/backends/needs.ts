@@ -3,7 +3,7 @@ import type { Schedule } from '../../results/schedule.ts'
 import { formatSystem } from '../../results/user-system.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { Fault } from '../plugin/fault.ts'
-import type { Demand, Target } from './backend.ts'
+import type { RunRequirements, Target } from './backend.ts'
 
 type Needs = Readonly<Record<string, readonly Ability[]>>
 
@@ -23,7 +23,7 @@ export const listRequiredAbilities = (
 
 /** Returns the first fault that needs more than these abilities. Unknown names are left to the planning of the run. */
 export const findImpossibleFault = (
-  { target: { catalog }, faults = [], schedule }: Demand,
+  { target: { catalog }, faults = [], schedule }: RunRequirements,
   abilities: readonly Ability[],
 ): string | undefined => {
   const needs: Needs = schedule
@@ -33,7 +33,7 @@ export const findImpossibleFault = (
 }
 
 /** Whether an episode waits for one of these kinds of event. */
-export const waitsFor = ({ episodes }: Schedule, ...kinds: readonly string[]): boolean =>
+export const hasTriggerOfKind = ({ episodes }: Schedule, ...kinds: readonly string[]): boolean =>
   episodes.some(({ when, until, aim }) =>
     [when, until, aim].some((one) => one !== undefined && 'on' in one && kinds.includes(one.on)),
   )
@@ -43,15 +43,15 @@ const SIGHTS = ['nothing', 'log lines', 'messages', 'unsynced writes'] as const
 type Sight = (typeof SIGHTS)[number]
 
 const findNeededSight = (schedule: Schedule): Sight => {
-  if (!waitsFor(schedule, 'send', 'receive'))
-    return waitsFor(schedule, 'log') ? 'log lines' : 'nothing'
+  if (!hasTriggerOfKind(schedule, 'send', 'receive'))
+    return hasTriggerOfKind(schedule, 'log') ? 'log lines' : 'nothing'
   const triggers = schedule.episodes.flatMap(({ when, until, aim }) => [when, until, aim])
   return triggers.some((one) => one && 'unsynced' in one) ? 'unsynced writes' : 'messages'
 }
 
 /** Refuses a fault that needs another ability, and a trigger on events that the backend does not see. */
-export const refuseFaults = (
-  demand: Demand,
+export const whyFaultsUnsupported = (
+  demand: RunRequirements,
   abilities: readonly Ability[],
   sight: Sight,
 ): string | undefined => {
@@ -69,7 +69,7 @@ export const findSystemArgument = ({ spec }: Target): string =>
   formatSystem(spec.userSystem ?? spec.system)[0]!
 
 /** The refusal of a kind of system that the backend never runs. */
-export const refuseTarget = (target: Target): string =>
+export const describeUnsupportedTarget = (target: Target): string =>
   target.source === undefined
     ? `cannot be combined with ${findSystemArgument(target)}`
     : `cannot run ${target.spec.system}`

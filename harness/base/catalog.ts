@@ -15,7 +15,7 @@ import type { Template } from '../plugin/template.ts'
 import type { ProgramWorkload, Workload } from '../plugin/workload.ts'
 import { UsageError } from './errors.ts'
 import { toRunningFile } from './packed.ts'
-import { suggestion } from './suggestion.ts'
+import { formatDidYouMean } from './suggestion.ts'
 
 /** Where a user's plug-in comes from. */
 export interface PlugInOrigin {
@@ -168,6 +168,6 @@ export const requirePlugIn = <T>(
   const plugin = plugins.get(name)
   if (plugin !== undefined) return plugin
   throw new UsageError(
-    `unknown ${kind} ${JSON.stringify(name)}${suggestion(name, [...plugins.keys()])}`,
+    `unknown ${kind} ${JSON.stringify(name)}${formatDidYouMean(name, [...plugins.keys()])}`,
   )
 }

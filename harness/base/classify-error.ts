@@ -3,7 +3,7 @@ import { FormatError } from '../../results/formats/format-error.ts'
 import type { Reason, ReasonCode } from '../../results/outcome.ts'
 import { DiskError, StoreError } from '../../results/store.ts'
 import { EnvironmentError, Interrupted, messageOf, NotReady, UsageError } from './errors.ts'
-import { cleanText } from './foreign-text.ts'
+import { sanitizeText } from './foreign-text.ts'
 
 /**
  * Maps a thrown value to a reason.
@@ -12,8 +12,8 @@ import { cleanText } from './foreign-text.ts'
 export const classifyError = (error: unknown, otherwise: ReasonCode = 'bug'): Reason => {
   const code = findReasonCode(error) ?? otherwise
   return error instanceof NotReady && error.log.length > 0
-    ? { code, message: cleanText(messageOf(error.summary)), log: error.log.map(cleanText) }
-    : { code, message: cleanText(messageOf(error)) }
+    ? { code, message: sanitizeText(messageOf(error.summary)), log: error.log.map(sanitizeText) }
+    : { code, message: sanitizeText(messageOf(error)) }
 }
 
 /** File system errors that count as usage errors, because only a path given by the user can cause them. */

@@ -138,7 +138,7 @@ export const codedMessageOf = (error: unknown): string => {
 }
 
 /** Runs `work` and returns its error message, if any. */
-export const catchMessages = (work: () => void): readonly string[] => {
+export const collectErrorMessages = (work: () => void): readonly string[] => {
   try {
     work()
     return []

@@ -24,10 +24,10 @@ const clean = (text: string, upperControls: RegExp): string => {
 }
 
 /** Masks secrets and removes terminal escapes. */
-export const cleanText = (text: string): string => clean(text, /[\x80-\x9f]/g)
+export const sanitizeText = (text: string): string => clean(text, /[\x80-\x9f]/g)
 
-/** Like `cleanText`, for bytes that were read as Latin-1 and may be UTF-8. The result is never longer than the input. */
-export const cleanBytes = (bytes: string): string => clean(bytes, /\xc2[\x80-\x9f]/g)
+/** Like `sanitizeText`, for bytes that were read as Latin-1 and may be UTF-8. The result is never longer than the input. */
+export const sanitizeBytes = (bytes: string): string => clean(bytes, /\xc2[\x80-\x9f]/g)
 
 /** `mapStrings` leaves more deeply nested data unchanged, to avoid a stack overflow. */
 const MAX_DEPTH = 200

@@ -9,7 +9,7 @@ export class UsageErrors extends UsageError {
 }
 
 /** Returns the results of all checks. @throws UsageErrors with the mistakes that any of them has found */
-export const checkAll = <T>(checks: readonly (() => T)[]): T[] => {
+export const runAllValidations = <T>(checks: readonly (() => T)[]): T[] => {
   const lines: string[] = []
   const results = checks.flatMap((check) => {
     try {

@@ -12,7 +12,7 @@ import { pack } from 'tar-stream'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { aws4 } from '../../systems/s3/shared/signature.ts'
 import { EnvironmentError, UsageError } from './errors.ts'
-import { defineDriver, installNpmPackages, nameNpmPackages } from './npm.ts'
+import { defineDriver, installNpmPackages, npmLockName } from './npm.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'schism-npm-'))
 const published = {
@@ -106,7 +106,7 @@ const installLocked = async (version: string, integrity: string): Promise<string
     },
   }
   const lock = JSON.stringify({ lockfileVersion: 3, packages: entries })
-  writeFileSync(join(home, `${nameNpmPackages(packages)}.json`), lock)
+  writeFileSync(join(home, `${npmLockName(packages)}.json`), lock)
   return installNpmPackages(packages, {}, home)
 }
 
@@ -123,5 +123,5 @@ test('other bytes for an indirect dependency are refused in one line that names 
 
 test('a built-in driver is not installed from a registry that serves other bytes', async () => {
   await expect(aws4.load()).rejects.toThrow('the registry served other bytes for aws4@1.13.2')
-  expect(existsSync(join(home, 'schism/npm', nameNpmPackages(aws4.packages)))).toBe(false)
+  expect(existsSync(join(home, 'schism/npm', npmLockName(aws4.packages)))).toBe(false)
 })

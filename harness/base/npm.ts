@@ -79,7 +79,7 @@ export const listPinnedPackages = ({ versions }: NpmPackages): readonly string[]
   })
 
 /** Names a set of packages, such as `aws4@1.13.2-0b1c2d3e4f5a`. Its lock file and its folder in the cache have this name. */
-export const nameNpmPackages = (packages: NpmPackages): string => {
+export const npmLockName = (packages: NpmPackages): string => {
   const pinned = listPinnedPackages(packages)
   const digest = createHash('sha256').update(JSON.stringify([pinned, packages.asOf]))
   return `${(pinned[0] ?? 'none').replace('/', '+')}-${digest.digest('hex').slice(0, 12)}`
@@ -106,7 +106,7 @@ export const installNpmPackages = async (
   { progress, signal }: InstallOptions = {},
   locks = NPM_LOCKS,
 ): Promise<string> => {
-  const name = nameNpmPackages(packages)
+  const name = npmLockName(packages)
   const folder = join(cacheFolder('npm'), name)
   if (existsSync(folder)) return folder
   const subject = listPinnedPackages(packages).join(', ')

@@ -10,7 +10,7 @@ import {
 } from '../../checkers/core/options.ts'
 import type { Options, OptionTexts, OptionValues } from '../plugin/options.ts'
 import { UsageError } from './errors.ts'
-import { suggestion } from './suggestion.ts'
+import { formatDidYouMean } from './suggestion.ts'
 
 /**
  * Parses the options that a user gave, and adds the defaults of the others.
@@ -32,7 +32,9 @@ export function parseOptions(
   const names = Object.keys(declared)
   const unknown = Object.keys(given).find((name) => !names.includes(name))
   if (unknown !== undefined)
-    throw new UsageError(`${place} ${unknown}: unknown${suggestion(toKebabCase(unknown), names)}`)
+    throw new UsageError(
+      `${place} ${unknown}: unknown${formatDidYouMean(toKebabCase(unknown), names)}`,
+    )
   const values = Object.entries(declared).map(([name, declaration]) => {
     if (!Object.hasOwn(given, name)) return [name, declaration.default]
     const parsed = parseOption(declaration, given[name]!)
@@ -46,7 +48,7 @@ export function parseOptions(
  * The values that one plug-in receives from the options of a run. It sees only the options that it declares.
  * @throws UsageError for a value that is not allowed, which an edited `run.json` may contain
  */
-export const readOwnOptions = (
+export const readDeclaredOptions = (
   { options }: { readonly options: Options },
   texts: OptionTexts,
 ): OptionValues => {

@@ -1,6 +1,6 @@
 /** Compiles regular expressions from plans without backtracking. On V8's default engine, `(.+)+x` takes exponential time. */
 import { setFlagsFromString } from 'node:v8'
-import { catchMessages } from './errors.ts'
+import { collectErrorMessages } from './errors.ts'
 
 /** The flag that selects V8's linear-time engine. */
 const LINEAR = 'l'
@@ -20,7 +20,7 @@ export const compilePattern = (pattern: string): RegExp => {
 
 /** Why `compilePattern` refuses a pattern; undefined if it does not. */
 export const findPatternProblem = (pattern: string): string | undefined =>
-  catchMessages(() => new RegExp(pattern))[0] ??
-  catchMessages(() => compilePattern(pattern)).map(
+  collectErrorMessages(() => new RegExp(pattern))[0] ??
+  collectErrorMessages(() => compilePattern(pattern)).map(
     () => 'expected a regular expression without lookarounds, backreferences and counts above 16',
   )[0]

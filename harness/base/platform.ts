@@ -18,7 +18,7 @@ import { readFile } from 'node:fs/promises'
 import { basename, delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isWindows } from '../../results/platform.ts'
-import { catchMessages } from './errors.ts'
+import { collectErrorMessages } from './errors.ts'
 
 /** Whether a process can be paused, and can be asked to end by a signal. */
 export const hasSignals = !isWindows
@@ -36,7 +36,7 @@ type Child = Pick<ChildProcess, 'pid' | 'exitCode' | 'signalCode'>
 
 /** Signals a child and its descendants. Does nothing without `hasSignals`, or if they have ended. */
 export const signalTree = ({ pid }: Child, signal: NodeJS.Signals): void => {
-  if (hasSignals && pid !== undefined) catchMessages(() => process.kill(-pid, signal))
+  if (hasSignals && pid !== undefined) collectErrorMessages(() => process.kill(-pid, signal))
 }
 
 /** Kills a child and its descendants. The child then emits `exit`. */
@@ -49,7 +49,7 @@ export const killTree = (child: Child): void => {
   // Use the full path, because Windows looks for a command in the working directory first.
   const taskkill = join(process.env.SystemRoot ?? 'C:\\Windows', 'System32', 'taskkill.exe')
   execFile(taskkill, ['/pid', `${pid}`, '/t', '/f'], { windowsHide: true }, () => {
-    if (isRunning()) catchMessages(() => process.kill(pid, 'SIGKILL'))
+    if (isRunning()) collectErrorMessages(() => process.kill(pid, 'SIGKILL'))
   })
 }
 
@@ -163,7 +163,7 @@ const WINDOWS_ENDINGS = ['.exe', '.com', '.cmd', '.bat']
 export const isExecutable = (file: string): boolean =>
   isWindows
     ? WINDOWS_ENDINGS.some((ending) => file.toLowerCase().endsWith(ending))
-    : catchMessages(() => accessSync(file, constants.X_OK)).length === 0
+    : collectErrorMessages(() => accessSync(file, constants.X_OK)).length === 0
 
 /** Resolves the path of a program. On Windows `./node` also means `./node.exe`. */
 export const findProgramFile = (path: string): string | undefined => {
@@ -177,7 +177,8 @@ export const findOnPath = (command: string): string | undefined => {
   const paths = (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, command))
   if (!isWindows) return paths.some(isFile) ? command : undefined
   // This uses `access`, because `stat` fails for the aliases of apps from the Microsoft Store.
-  const exists = (file: string): boolean => catchMessages(() => accessSync(file)).length === 0
+  const exists = (file: string): boolean =>
+    collectErrorMessages(() => accessSync(file)).length === 0
   return paths
     .flatMap((path) => ['', ...WINDOWS_ENDINGS].map((ending) => path + ending))
     .find((file) => isExecutable(file) && exists(file))

@@ -10,7 +10,7 @@ export const settleAll = async <T extends readonly Promise<unknown>[]>(work: T) 
 }
 
 /** Returns a function that runs tasks one at a time, in call order. */
-export const oneAtATime = () => {
+export const createSerialQueue = () => {
   let last: Promise<unknown> = Promise.resolve()
   return <T>(work: () => Promise<T>): Promise<T> => {
     const result = last.then(work, work)

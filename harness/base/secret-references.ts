@@ -44,7 +44,7 @@ const createVariable = (secret: string): string => {
 }
 
 /** Returns the `{env:NAME}` reference for a secret, and creates the variable if necessary. */
-export const referToSecret = (secret: string): string => {
+export const toSecretReference = (secret: string): string => {
   if (secret === '' || hasReference(secret)) return secret
   addSecret(secret)
   return `{env:${findVariable(secret) ?? createVariable(secret)}}`
@@ -64,7 +64,7 @@ export const hideSecrets = (text: string): string => {
         .join(''),
     text,
   )
-  return replacePasswords(hidden, referToSecret)
+  return replacePasswords(hidden, toSecretReference)
 }
 
 /** Names a variable in a message. A variable that schism created gets an explanation, because the user has never seen its name. */

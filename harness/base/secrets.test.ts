@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { hidePassword } from '../executor/queue/redis.ts'
 import type { Protocol } from '../plugin/protocol.ts'
-import { cleanLogs } from '../run/clean-records.ts'
+import { sanitizeLogs } from '../run/clean-records.ts'
 import { resolveSystem } from '../targets/resolve.ts'
 import type { Catalog } from './catalog.ts'
 import { MalformedAnswer } from './errors.ts'
-import { cleanText } from './foreign-text.ts'
+import { sanitizeText } from './foreign-text.ts'
 import { hideSecrets, hideVariables, revealSecrets } from './secret-references.ts'
 import { addSecret, addSecretVariables, maskSecrets } from './secrets.ts'
 
@@ -30,7 +30,7 @@ test('a secret is masked however it is escaped, also when colours interrupt it',
   const secret = 'a"b\\c d/(é*'
   addSecret(secret)
   const printed = [JSON.stringify(secret), encodeURIComponent(secret), 'a"b\\c\x1b[1m d/(é*']
-  expect(printed.map(cleanText)).toEqual(['"***"', '***', '***'])
+  expect(printed.map(sanitizeText)).toEqual(['"***"', '***', '***'])
 })
 
 test('a common password such as postgres or 123456 is not masked in commands or numbers', () => {
@@ -123,7 +123,7 @@ test('cleaning a log removes secrets and escapes, even across chunks, and keeps 
   const escapes = '\x1b]0;title\x07\x1b[31mred\x1b[0m\b\u009b'
   writeFileSync(join(logs, 'a.log'), write(filler, 'canary-ü-log', other, filler, escapes))
   writeFileSync(join(logs, 'b.log'), write(filler, other, filler))
-  await cleanLogs(logs)
+  await sanitizeLogs(logs)
   expect(
     readFileSync(join(logs, 'a.log')).equals(write(filler, '***', other, filler, 'red?')),
   ).toBe(true)

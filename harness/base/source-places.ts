@@ -6,7 +6,7 @@ import { relativePath } from '../../results/platform.ts'
 const bundles = new Map<string, string>()
 
 /** @param text with an inline source map, whose sources are absolute paths */
-export const addBundle = (url: string, text: string): void => void bundles.set(url, text)
+export const registerSourceMap = (url: string, text: string): void => void bundles.set(url, text)
 
 /** The bundle that runs the clients on virtual time. It has no source map, because that would make it differ from host to host. */
 export const GUEST_PROGRAM = '/schism/clients.mjs'
@@ -22,7 +22,7 @@ const toSource = (map: SourceMap, line: number, column: number, folder: string) 
  * Returns the innermost place of the stack that is in a user's file, as in ` (at shop.schism.js:12:30)`, or else an empty string.
  * On virtual time it returns places in the bundle, which `resolveGuestPlaces` translates outside.
  */
-export const describePlaceOf = (error: unknown): string => {
+export const describeErrorLocation = (error: unknown): string => {
   const frames = [...String(Object(error).stack).matchAll(/(file:\/\/\S+?):(\d+):(\d+)/g)]
   for (const [, url, line, column] of frames) {
     const encoded = bundles.get(url!)?.split(';base64,').at(-1)

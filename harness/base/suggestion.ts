@@ -44,7 +44,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
 }
 
 /** Returns the known name that the user has probably meant, if any. */
-export const findMeantName = (given: string, known: readonly string[]): string | undefined => {
+export const findClosestName = (given: string, known: readonly string[]): string | undefined => {
   const word = given.toLowerCase()
   const [synonym] =
     Object.entries(SYNONYMS).find(
@@ -61,8 +61,8 @@ export const findMeantName = (given: string, known: readonly string[]): string |
  * Returns the end of an error message about an unknown name: "; did you mean …?" if a known name is similar, otherwise ";
  * known: …".
  */
-export const suggestion = (given: string, known: readonly string[]): string => {
-  const meant = findMeantName(given, known)
+export const formatDidYouMean = (given: string, known: readonly string[]): string => {
+  const meant = findClosestName(given, known)
   if (meant !== undefined) return `; did you mean ${JSON.stringify(meant)}?`
   return known.length === 0 ? '; there are none' : `; known: ${known.join(', ')}`
 }

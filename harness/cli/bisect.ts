@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { testsProgram } from '../../results/backends.ts'
-import { conclude, INTERRUPTION } from '../../results/outcome.ts'
+import { deriveConclusion, INTERRUPTION } from '../../results/outcome.ts'
 import { ERROR_RATE } from '../../results/sequential-test.ts'
 import { storeFolders } from '../../results/store.ts'
 import { backends } from '../backends/index.ts'
@@ -86,7 +86,9 @@ export const bisectCommand = defineCommand({
       if (!signal.aborted) throw error
     })
     const text = bisection && describeBisection(bisection, anomaly)
-    const conclusion = bisection ? concludeBisection(bisection, text!) : conclude([INTERRUPTION])
+    const conclusion = bisection
+      ? concludeBisection(bisection, text!)
+      : deriveConclusion([INTERRUPTION])
     if (args.json) printJson({ ...conclusion, anomaly, steps, ...bisection })
     else if (text) console.log(text)
     return [conclusion]

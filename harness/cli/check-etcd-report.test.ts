@@ -7,7 +7,7 @@ import { type Limits, unlimited } from '../../checkers/core/checker.ts'
 import etcdReport from '../../checkers/data-types/etcd-report/index.ts'
 import { type EtcdRecords, type Json, recordEtcd } from '../../checkers/testing/etcd.ts'
 import { testSeed } from '../../checkers/testing/runs.ts'
-import { typesOf } from '../../checkers/testing/verdicts.ts'
+import { listAnomalyTypes } from '../../checkers/testing/verdicts.ts'
 import { readHistoryFolder } from '../../results/formats/read.ts'
 import { commandIn } from '../testing/command.ts'
 
@@ -132,7 +132,7 @@ const mistakes: readonly (readonly [string, string, (records: EtcdRecords) => un
 test.each(mistakes)('%s is a violation', (_, type, change) => {
   const verdict = check(changed(change, 1))
   expect(verdict.valid).toBe(false)
-  expect(typesOf(verdict)).toEqual([type])
+  expect(listAnomalyTypes(verdict)).toEqual([type])
 })
 
 test('a check that hits its limit is unknown, unless it has already found the violation', () => {

@@ -2,7 +2,7 @@
 
 import { availableParallelism } from 'node:os'
 import { keyNames } from '../../checkers/shared/key-names.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { FormatError } from '../../results/formats/format-error.ts'
 import { refuseRoundedNumbers } from '../../results/formats/rounded-numbers.ts'
 import { type Conclusion, hasReason } from '../../results/outcome.ts'
@@ -127,7 +127,7 @@ async function checkHistories(
   const ownFiles = await readOwnFiles(args)
   if (args.witness && !args.json) throw new UsageError('--witness: only works with --json')
   const show = args.witness ? ('witness' as const) : undefined
-  const how = { ...parseReadOptions(args), ...defined({ choice, show, ownFiles }) }
+  const how = { ...parseReadOptions(args), ...omitUndefined({ choice, show, ownFiles }) }
   const paths = await Promise.all(args.input.map((text) => findHistory(args, text)))
   const inputs = paths.map((path): JudgeInput => ({ path, ...how }))
   const threads = Math.min(inputs.length, availableParallelism())
@@ -201,7 +201,7 @@ const parseChoice = (args: CheckArguments): CheckerChoice | undefined => {
   const tolerate = splitLists(args.tolerate)
   const options = parsePairs(args.option)
   const choice: CheckerChoice = {
-    ...defined({ model, failedCas }),
+    ...omitUndefined({ model, failedCas }),
     ...(consistency.length === 0 ? {} : { consistency }),
     ...(versionOrder.length === 0 ? {} : { versionOrder }),
     ...(tolerate.length === 0 ? {} : { tolerate }),

@@ -4,7 +4,7 @@
  */
 import { join, resolve } from 'node:path'
 import { ciFiles } from '../../results/ci/record.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { runParameters } from '../../results/run-parameters.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { makeCases } from '../commands/ci/cases.ts'
@@ -63,7 +63,7 @@ export const ciCommand = defineCommand({
     const { budget, unfinished, jobs, retries, again, seed, backend } = args
     const config = {
       ...written,
-      ...defined({ budget, unfinished, jobs, retries, again, seed, backend }),
+      ...omitUndefined({ budget, unfinished, jobs, retries, again, seed, backend }),
     }
     const shard = args.shard === undefined ? undefined : parseShard(args.shard)
     const catalog = await loadCatalog(undefined, ['systems', 'protocols'])

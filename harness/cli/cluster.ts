@@ -1,7 +1,7 @@
 /** `schism cluster`: `startCluster` behind HTTP, so that a test in any language can inject faults. */
 import { once } from 'node:events'
 import { fstatSync } from 'node:fs'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { UsageError } from '../base/errors.ts'
 import { serveCluster } from '../library/cluster/server.ts'
@@ -90,7 +90,12 @@ async function runCluster(
   const over = AbortSignal.any([signal, caller.signal])
   try {
     const cluster = await startCluster(source, {
-      ...defined({ nodes, version, seed, faults: faults as readonly FaultName[] | undefined }),
+      ...omitUndefined({
+        nodes,
+        version,
+        seed,
+        faults: faults as readonly FaultName[] | undefined,
+      }),
       options: parsePairs(args.option),
       signal: over,
       onProgress: (line) => args.quiet || console.error(line),

@@ -4,8 +4,8 @@
  */
 import {
   type Conclusion,
-  conclude,
-  concludeWith,
+  conclusionFromReason,
+  deriveConclusion,
   type ExitCode,
   exitCodeOf,
   INTERRUPTION,
@@ -69,7 +69,7 @@ const carryOut = async (
     const text = (await import('./overview.ts')).formatOverview()
     if (argv.length > 0) console.log(text)
     else console.error(text)
-    return [argv.length > 0 ? VALID : concludeWith('usage', 'expected a command')]
+    return [argv.length > 0 ? VALID : conclusionFromReason('usage', 'expected a command')]
   }
   const known = argv[0] === '--version' ? [] : await loadCommands(name)
   const [command] = known.length === 1 ? known : []
@@ -132,7 +132,7 @@ class Interrupts {
   private readonly interrupt = (): void => {
     if (this.controller.signal.aborted) {
       console.error('schism: stopped at once; "schism clean" removes leftover containers')
-      this.giveUp(exitCodeOf([conclude([INTERRUPTION])]))
+      this.giveUp(exitCodeOf([deriveConclusion([INTERRUPTION])]))
       return
     }
     console.error(`schism: ${this.interruptMessage}`)
@@ -150,5 +150,5 @@ const reportError = (error: unknown, isVerbose: boolean): Conclusion => {
   if (reason.code !== 'interrupted')
     for (const line of lines) console.error(`schism: ${what}${line}`)
   if (isVerbose && error instanceof Error) console.error(error)
-  return conclude([reason])
+  return deriveConclusion([reason])
 }

@@ -6,7 +6,7 @@ import {
   type OptionValue,
   parseOption,
 } from '../../checkers/core/options.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import type { Conclusion } from '../../results/outcome.ts'
 import {
   type ParameterName,
@@ -16,7 +16,7 @@ import {
   toOptionName,
 } from '../../results/run-parameters.ts'
 import { UsageError } from '../base/errors.ts'
-import { cleanText } from '../base/foreign-text.ts'
+import { sanitizeText } from '../base/foreign-text.ts'
 
 /** The headings under which `--help` lists options, in their order. */
 export const optionGroups = {
@@ -45,7 +45,7 @@ export type CommandOption = OptionDeclaration & {
 export type CommandOptions = Readonly<Record<string, CommandOption>>
 
 /** The parsed value of each option. */
-export type Values<O extends CommandOptions> = {
+export type ParsedOptionValues<O extends CommandOptions> = {
   readonly [Name in keyof O]: O[Name] extends { readonly repeats: string }
     ? readonly string[]
     : O[Name] extends { readonly default: unknown } | { readonly isRequired: true }
@@ -65,8 +65,8 @@ export const commonOptions = {
   verbose: { type: 'flag', summary: 'show stack traces', group: 'output' },
 } as const satisfies CommandOptions
 
-export type Arguments<O extends CommandOptions = Record<never, never>> = Values<O> &
-  Values<typeof commonOptions> & {
+export type Arguments<O extends CommandOptions = Record<never, never>> = ParsedOptionValues<O> &
+  ParsedOptionValues<typeof commonOptions> & {
     /** The parameters of a run that the user has given. */
     readonly parameters: Partial<RunParameters>
   }
@@ -132,7 +132,7 @@ export const listOptions = (command: CommandDefinition): CommandOptions => {
     const { default: _, ...declaration }: CommandOption = runParameters[name]
     const usually = command.parameters![name] ?? describeDefault(runParameters[name])
     const group = parameterGroups[name] ?? 'run'
-    return [toOptionName(name), { ...declaration, group, ...defined({ usually }) }]
+    return [toOptionName(name), { ...declaration, group, ...omitUndefined({ usually }) }]
   })
   return { ...Object.fromEntries(parameters), ...command.options, ...commonOptions }
 }
@@ -145,12 +145,12 @@ export const describeOption = (option: CommandOption): string => {
 
 const toYargsOption = (option: CommandOption): Options => {
   const { type, summary, alias, repeats, isRequired, mayBeBare } = option
-  if (type === 'flag') return { describe: summary, type: 'boolean', ...defined({ alias }) }
+  if (type === 'flag') return { describe: summary, type: 'boolean', ...omitUndefined({ alias }) }
   return {
     describe: describeOption(option),
     type: 'string',
     requiresArg: !mayBeBare,
-    ...defined({ alias, demandOption: isRequired }),
+    ...omitUndefined({ alias, demandOption: isRequired }),
     ...(type === 'choice' && { choices: option.choices }),
     ...(repeats === 'words' && { array: true }),
   }
@@ -235,4 +235,4 @@ export const printJson = (document: object): void =>
   console.log(JSON.stringify({ version: 1, ...document }, null, 2))
 
 /** Prints a line that the user must see, also with `--quiet` or `--json`. */
-export const warn = (line: string): void => console.error(`schism: ${cleanText(line)}`)
+export const warn = (line: string): void => console.error(`schism: ${sanitizeText(line)}`)

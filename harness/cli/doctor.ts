@@ -1,7 +1,7 @@
 /** `schism doctor`: check what this machine can run, and how to fix the rest. */
 
 import chalk from 'chalk'
-import { type Conclusion, concludeWith, VALID } from '../../results/outcome.ts'
+import { type Conclusion, conclusionFromReason, VALID } from '../../results/outcome.ts'
 import type { SupportCheck } from '../backends/cluster.ts'
 import { backends } from '../backends/index.ts'
 import { loadCatalog } from '../base/catalog.ts'
@@ -28,7 +28,7 @@ async function doctor(args: Arguments, signal: AbortSignal): Promise<readonly Co
     )
   }
   const missing = support.find(({ state }) => state === 'missing')
-  return [missing ? concludeWith('infrastructure', missing.says) : VALID]
+  return [missing ? conclusionFromReason('infrastructure', missing.says) : VALID]
 }
 
 const marks = {

@@ -15,7 +15,7 @@ import { readHistoryFrom } from '../../results/formats/read.ts'
 import { historyWriters } from '../../results/formats/write.ts'
 import { readRun } from '../../results/read-run.ts'
 import { parseParameter } from '../../results/run-parameters.ts'
-import { listAccepting } from '../backends/choose.ts'
+import { listCompatibleBackends } from '../backends/choose.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { UsageError } from '../base/errors.ts'
@@ -82,7 +82,7 @@ const commandLines = [
 const planTest: Command['run'] = async (args) => {
   const system = await resolveSystem(parseSystem(args as never), { catalog, folder })
   const { parameters } = args
-  const backend = listAccepting({ target: system })[0]!.name
+  const backend = listCompatibleBackends({ target: system })[0]!.name
   const options = parsePlugInOptions(args as never)
   planRun(makeRequest({ system, backend, parameters, options, warn }), system.catalog)
   return []

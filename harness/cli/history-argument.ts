@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { FINDING_PLAN_FILE, files, isFileOfRun, LATEST } from '../../results/store.ts'
-import type { Values } from './command.ts'
+import type { ParsedOptionValues } from './command.ts'
 import { resolveStore, type storeOption } from './shared-options.ts'
 
 export const historyArgument = {
@@ -12,7 +12,7 @@ export const historyArgument = {
 
 /** Resolves the argument to a file or a folder. A path that does not exist is returned unchanged, and fails when it is read. */
 export const findHistory = async (
-  args: Values<typeof storeOption>,
+  args: ParsedOptionValues<typeof storeOption>,
   text: string,
 ): Promise<string> => {
   const isPath = text === '-' || existsSync(text) || looksLikePath(text)

@@ -26,7 +26,7 @@ export const huntParameters = {
   placement: DRAWN,
   faultIntervalS: DRAWN,
   backend: 'sim for reference systems, otherwise lockstep, or docker where that does not work',
-  timeLimitS: '10s; in containers and for programs 20s, or more if failovers are slow',
+  timeLimitS: '10s in the simulation; otherwise 20s, or more if failovers are slow',
   quietTimeS: 'a few seconds, which are added to the time limit',
   operationTimeoutMs: '2s',
   seed: '1',

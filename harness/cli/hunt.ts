@@ -5,7 +5,7 @@
 
 import type { CaseRecord } from '../../results/ci/record.ts'
 import { quote } from '../../results/command-line.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { formatParameters } from '../../results/run-parameters.ts'
 import { formatSystem } from '../../results/user-system.ts'
 import { deriveOutcomeFields, recordCase } from '../commands/ci/case-record.ts'
@@ -78,7 +78,7 @@ const printDocument = ({ coverage, summary, minimized }: HuntReport): void =>
 const formatHuntCommand = (hunt: Hunt, args: Arguments<typeof options>): string => {
   const { parameters, plan, seeds, runs } = args
   const budget = args.budget && `${args.budget / 1000}s`
-  const search = Object.entries(defined({ plan, seeds, runs, budget }))
+  const search = Object.entries(omitUndefined({ plan, seeds, runs, budget }))
   const words = [
     ...formatSystem(hunt.userSystem ?? hunt.system),
     ...formatPlugIns(hunt.plugIns),
@@ -114,7 +114,7 @@ const recordHunt = (
     seed: runs[0]?.seed ?? 0,
     ...deriveOutcomeFields(summary),
     says: summary.reasons[0]?.message ?? describeCounts(coverage),
-    ...defined({ expected: summary.expected }),
+    ...omitUndefined({ expected: summary.expected }),
     tookMs,
     retried: [],
     environment: {},

@@ -2,7 +2,7 @@
 
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { UsageError } from '../base/errors.ts'
-import { findComposeFiles, writeFirstTest } from '../targets/first-test.ts'
+import { findComposeFiles, scaffoldTest } from '../targets/first-test.ts'
 import {
   starterLanguages,
   starterTemplates,
@@ -70,7 +70,7 @@ const initTest = (
   composeFiles: readonly string[],
   { json, quiet }: Arguments<typeof options>,
 ): readonly Conclusion[] => {
-  const { file, applications, databases } = writeFirstTest(process.cwd(), composeFiles)
+  const { file, applications, databases } = scaffoldTest(process.cwd(), composeFiles)
   const next = ['npx schism test']
   const advice = [
     `  applications, which take faults: ${applications.join(', ')}`,

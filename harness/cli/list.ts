@@ -9,7 +9,7 @@ import {
   describeValidValues,
   type OptionDeclarations,
 } from '../../checkers/core/options.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { backends, findObstacle } from '../backends/index.ts'
 import { openEngine } from '../backends/shared/engine/engine.ts'
@@ -95,7 +95,7 @@ export const describeCatalog = (
     faults: entriesOf(catalog.faults, () => unavailable),
     templates: entriesOf(catalog.templates, ({ source, parameters }) => ({ source, parameters })),
     checkers: entriesOf(catalog.checkers, (checker) =>
-      defined({ options: checker.configurable?.options }),
+      omitUndefined({ options: checker.configurable?.options }),
     ),
     models: entriesOf(catalog.models, () => ({})),
   }

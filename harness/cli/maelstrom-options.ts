@@ -11,7 +11,7 @@ import {
 import { consistencyModels } from '../../checkers/shared/promises.ts'
 import { quote } from '../../results/command-line.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
-import { suggestion } from '../base/suggestion.ts'
+import { formatDidYouMean } from '../base/suggestion.ts'
 
 type Replacement = (value: string) => readonly string[]
 
@@ -27,7 +27,7 @@ const replaceModels: Replacement = (value) => {
   const levels = value.split(/\s*,\s*/).map((name) => {
     const level = resolveIsolationLevel(name)
     if (level !== undefined) return level
-    const hint = suggestion(name, isolationLevels)
+    const hint = formatDidYouMean(name, isolationLevels)
     throw new UsageError(`--consistency-models: unknown model ${JSON.stringify(name)}${hint}`)
   })
   const promise = consistencyModels.find((one) =>

@@ -3,7 +3,7 @@ import yargs, { type Argv } from 'yargs'
 import type { Conclusion } from '../../results/outcome.ts'
 import { findOutputWidth } from '../../results/report/terminal.ts'
 import { UsageError } from '../base/errors.ts'
-import { findMeantName, suggestion } from '../base/suggestion.ts'
+import { findClosestName, formatDidYouMean } from '../base/suggestion.ts'
 import { version } from '../base/version.ts'
 import {
   type Command,
@@ -61,13 +61,13 @@ const explainParseError = (
   const word = argv.find((one) => !one.startsWith('-')) ?? ''
   const command = known.find(({ command }) => command.split(' ')[0] === word)
   if (command === undefined && word !== '')
-    return `unknown command ${JSON.stringify(word)}${suggestion(word, Object.keys(commands))}`
+    return `unknown command ${JSON.stringify(word)}${formatDidYouMean(word, Object.keys(commands))}`
   const options = Object.entries<CommandOption>(command ? listOptions(command) : commonOptions)
   const names = ['help', ...options.flatMap(([name, { alias = [] }]) => [name, alias].flat())]
   const stranger = argv.map((one) => one.split('=')[0]!).find((one) => isUnknownOption(one, names))
   if (argv.some((word) => word.startsWith('--program'))) names.push(...maelstromOptions)
   if (stranger !== undefined) {
-    const meant = findMeantName(
+    const meant = findClosestName(
       stranger.replace(/^-+/, ''),
       names.filter(({ length }) => length > 1),
     )
@@ -91,7 +91,7 @@ const explainParseError = (
       place === 'init'
         ? '; for your own application, run "schism init" beside its compose file'
         : ''
-    return `${place} ${value}: unknown${suggestion(value, chosen.choices)}${more}`
+    return `${place} ${value}: unknown${formatDidYouMean(value, chosen.choices)}${more}`
   }
   const [, bare] = /^Not enough arguments following: (\S+)/.exec(message) ?? []
   if (bare !== undefined) return `--${bare}: expected a value`

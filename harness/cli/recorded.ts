@@ -1,8 +1,8 @@
 /** Options and loading code for the commands that execute a stored run again: `replay`, `shrink` and `bisect`. */
 
 import { quote } from '../../results/command-line.ts'
-import { defined } from '../../results/defined.ts'
-import { findAlternative, toDemand } from '../backends/choose.ts'
+import { omitUndefined } from '../../results/defined.ts'
+import { findAlternative, toRunRequirements } from '../backends/choose.ts'
 import { backends, findObstacle } from '../backends/index.ts'
 import { findRunArgument } from '../search/replay/find-run.ts'
 import {
@@ -59,7 +59,7 @@ export const openRecordedRun = async (
   const store = args.store === storeOption.store.default ? [] : ['--store', args.store]
   const named: UserNamedCode = {
     command: `npx schism ${[command, args.run, ...store].map(quote).join(' ')}`,
-    ...defined({ workload: args.workload, image: args.parameters.image }),
+    ...omitUndefined({ workload: args.workload, image: args.parameters.image }),
     ...(args['plug-in'].length > 0 && { plugIns: args['plug-in'] }),
     ...(hasSystem && { system: (workload) => parseSystem({ ...args, parameters: { workload } }) }),
   }
@@ -71,7 +71,9 @@ export const openRecordedRun = async (
   const { run, found: target } = recorded
   const backend = backends[run.backend]
   const other =
-    !isChosen && backend.isInspectable && findAlternative(toDemand(run, target), backend.name)
+    !isChosen &&
+    backend.isInspectable &&
+    findAlternative(toRunRequirements(run, target), backend.name)
   const obstacle = other && (await findObstacle(backend, { hasServers: !target.program }))
   if (other && obstacle) {
     warn(`${args.run}: ${obstacle}; using --backend ${other}, which does not repeat a run exactly`)

@@ -3,15 +3,20 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { type Conclusion, concludeWith, listErrorReasons, VALID } from '../../results/outcome.ts'
+import {
+  type Conclusion,
+  conclusionFromReason,
+  listErrorReasons,
+  VALID,
+} from '../../results/outcome.ts'
 import { files } from '../../results/store.ts'
 import { NEXT_STOP_FILE, type StoppedRun } from '../backends/controls.ts'
 import { backends } from '../backends/index.ts'
-import { catchMessages, EnvironmentError, UsageError } from '../base/errors.ts'
+import { collectErrorMessages, EnvironmentError, UsageError } from '../base/errors.ts'
 import { withTempFolder } from '../base/temp-folder.ts'
 import type { Executor } from '../executor/executor.ts'
 import { withLocalExecutor } from '../executor/local.ts'
-import { cleanLogs } from '../run/clean-records.ts'
+import { sanitizeLogs } from '../run/clean-records.ts'
 import { describeDivergence } from '../search/minimize/divergence.ts'
 import { findStop, parseStopAt, type StopAt } from '../search/replay/stop-at.ts'
 import { warn } from './command.ts'
@@ -61,7 +66,7 @@ export const replayWithStops = async (
       if (command === undefined || exitCode === undefined) return VALID
       const message = `the command ended with ${exitCode}`
       warn(message)
-      return concludeWith('undecided', message)
+      return conclusionFromReason('undecided', message)
     }),
   )
 }
@@ -95,7 +100,7 @@ const openShell = async (stopped: StoppedRun, instant: Instant, tour: Tour): Pro
   const printLine = (line: string) => progress.printLine(line)
   printLine(`stopped at ${instant.says}`)
   rmSync(folder, { recursive: true, force: true })
-  const saveLogs = (logs: string) => stopped.saveLogs(logs).then(() => cleanLogs(logs))
+  const saveLogs = (logs: string) => stopped.saveLogs(logs).then(() => sanitizeLogs(logs))
   const request = { folder, command, printLine, signal }
   const backend = backends[recorded.run.backend]
   tour.exitCodes.push(await backend.openShell!({ ...stopped, saveLogs }, request))
@@ -103,7 +108,7 @@ const openShell = async (stopped: StoppedRun, instant: Instant, tour: Tour): Pro
   const file = join(folder, NEXT_STOP_FILE)
   if (!existsSync(file)) return
   const when = readFileSync(file, 'utf8').trim()
-  const [problem] = catchMessages(() => instants.unshift(findStop(parseStopAt(when), whole)))
+  const [problem] = collectErrorMessages(() => instants.unshift(findStop(parseStopAt(when), whole)))
   if (problem === undefined) return
   if (command !== undefined) throw new UsageError(problem)
   // A typing error must not end the session.

@@ -2,7 +2,7 @@
  * `schism replay`: executes a run, a finding or a known bug again. On virtual time, it can
  * also stop the run, or branch from it.
  */
-import { listAccepting, toDemand } from '../backends/choose.ts'
+import { listCompatibleBackends, toRunRequirements } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import { withExecutors } from '../commands/execution.ts'
@@ -72,7 +72,9 @@ export const replayCommand = defineCommand({
     }
     const { run } = recorded
     if (!backends[run.backend].isInspectable) {
-      const able = listAccepting(toDemand(run, recorded.found)).find((one) => one.isInspectable)
+      const able = listCompatibleBackends(toRunRequirements(run, recorded.found)).find(
+        (one) => one.isInspectable,
+      )
       const advice =
         able && `; "schism shrink ${args.run} --backend ${able.name}" looks for the violation there`
       throw new UsageError(`--${mode}: only works with processes on virtual time${advice ?? ''}`)

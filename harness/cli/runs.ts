@@ -5,14 +5,14 @@ import { parseOption } from '../../checkers/core/options.ts'
 import { RunIndex } from '../../results/archive/index.ts'
 import { rowOutcomes } from '../../results/archive/row.ts'
 import { type RunFilter, selectRuns } from '../../results/archive/select.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { type Conclusion, VALID } from '../../results/outcome.ts'
 import { formatRunList } from '../../results/report/runs-text.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
 import { wallTime } from '../base/clock.ts'
 import { UsageError } from '../base/errors.ts'
-import { suggestion } from '../base/suggestion.ts'
+import { formatDidYouMean } from '../base/suggestion.ts'
 import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
 import { resolveStore, storeOption } from './shared-options.ts'
 
@@ -80,13 +80,13 @@ const parseSelection = (args: Arguments<typeof options>): RunFilter => {
   const outcomes = splitLists(args.outcome)
   for (const outcome of outcomes)
     if (!rowOutcomes.some((known) => known === outcome))
-      throw new UsageError(`--outcome ${outcome}: unknown${suggestion(outcome, rowOutcomes)}`)
+      throw new UsageError(`--outcome ${outcome}: unknown${formatDidYouMean(outcome, rowOutcomes)}`)
   return {
     systems: splitLists(args.system),
     workloads: splitLists(args.workload),
     faults: splitLists(args.faults),
     outcomes,
-    ...defined({ search: args.search, seed: args.seed }),
+    ...omitUndefined({ search: args.search, seed: args.seed }),
     ...(since === undefined ? {} : { since: timeOf(since) }),
   }
 }

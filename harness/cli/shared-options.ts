@@ -1,18 +1,19 @@
 /** Options that several commands have. Each is declared once, so that it means the same everywhere. */
 import { resolve } from 'node:path'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { formatNames, type ReadOptions } from '../../results/formats/format.ts'
 import { DEFAULT_STORE } from '../../results/store.ts'
 import { UsageError } from '../base/errors.ts'
 import { optionRanges } from '../commands/ranges.ts'
 import { type CheckLimits, DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
-import type { CommandOption, CommandOptions, Values } from './command.ts'
+import type { CommandOption, CommandOptions, ParsedOptionValues } from './command.ts'
 
 export const storeOption = {
   store: { type: 'text', summary: 'folder with all runs', default: DEFAULT_STORE, group: 'output' },
 } as const satisfies CommandOptions
 
-export const resolveStore = ({ store }: Values<typeof storeOption>): string => resolve(store)
+export const resolveStore = ({ store }: ParsedOptionValues<typeof storeOption>): string =>
+  resolve(store)
 
 export const runArgument = {
   type: 'text',
@@ -77,7 +78,7 @@ export const checkOptions = {
   },
 } as const satisfies CommandOptions
 
-export const parseCheckLimits = (args: Values<typeof checkOptions>): CheckLimits => ({
+export const parseCheckLimits = (args: ParsedOptionValues<typeof checkOptions>): CheckLimits => ({
   timeoutMs: args['check-timeout'] ?? DEFAULT_CHECK_LIMITS.timeoutMs,
   memoryBytes: args.memory,
 })
@@ -94,7 +95,9 @@ export const queueOption = {
 } as const satisfies CommandOptions
 
 /** Returns the queue's address: undefined without `--queue`, and empty if neither `--queue` nor `SCHISM_QUEUE` gives one. */
-export const resolveQueueAddress = ({ queue }: Values<typeof queueOption>): string | undefined =>
+export const resolveQueueAddress = ({
+  queue,
+}: ParsedOptionValues<typeof queueOption>): string | undefined =>
   queue === '' ? (process.env.SCHISM_QUEUE ?? '') : queue
 
 export const jobsOption = {
@@ -134,9 +137,9 @@ export const parsePairs = (pairs: readonly string[]): Readonly<Record<string, st
     }),
   )
 
-export const parsePlugInOptions = ({ option, bug }: Values<typeof plugInOptions>) => ({
+export const parsePlugInOptions = ({ option, bug }: ParsedOptionValues<typeof plugInOptions>) => ({
   ...parsePairs(option),
-  ...defined({ bug }),
+  ...omitUndefined({ bug }),
 })
 
 /** Options for reading history files. */
@@ -161,8 +164,12 @@ export const readOptions = {
   },
 } as const satisfies CommandOptions
 
-export const parseReadOptions = (args: Values<typeof readOptions>): ReadOptions => ({
-  ...defined({ format: args.format, independent: args.independent, realTime: args['real-time'] }),
+export const parseReadOptions = (args: ParsedOptionValues<typeof readOptions>): ReadOptions => ({
+  ...omitUndefined({
+    format: args.format,
+    independent: args.independent,
+    realTime: args['real-time'],
+  }),
   ...(args['sort-by-time'] && { sortByTime: true }),
 })
 

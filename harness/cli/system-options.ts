@@ -1,6 +1,6 @@
 /** Options that choose the system: one from the catalog, a file, services of a compose file, a program, or hosts. */
 
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import type { UserSystem } from '../../results/user-system.ts'
 import { listPlugInNames } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
@@ -138,7 +138,7 @@ export const parseSystemRequest = (
 
 const withTestFile = (args: SystemArguments): SystemArguments => {
   const isChosen = [args.system, args.compose, args.program, args.hosts].flat().some(Boolean)
-  return isChosen ? args : { ...args, ...defined({ system: findTestFile() }) }
+  return isChosen ? args : { ...args, ...omitUndefined({ system: findTestFile() }) }
 }
 
 /** Returns the system that the arguments choose. @throws UsageError if they choose none, or more than one */
@@ -176,12 +176,16 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
   if (way === 'program') {
     const known = listPlugInNames('programWorkloads').join(', ')
     const workload = demand(args.parameters.workload, `--workload and one of ${known}`)
-    return { program: args.program!, workload, ...defined({ name, nodeNames: args['node-names'] }) }
+    return {
+      program: args.program!,
+      workload,
+      ...omitUndefined({ name, nodeNames: args['node-names'] }),
+    }
   }
   const clients =
     `--client and one of ${listPlugInNames('protocols').join(', ')}; ` +
     'to call your own routes, write a test file ("schism init")'
-  const common = defined({ name, askLeader: args['ask-leader'] })
+  const common = omitUndefined({ name, askLeader: args['ask-leader'] })
   if (way === 'hosts')
     return {
       hosts: demand(splitLists(args.hosts), '--hosts HOST:PORT'),
@@ -205,7 +209,7 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
       allowCapabilities: splitLists(args['allow-capability']),
       allowMounts: args['allow-mount'],
     }),
-    ...defined({ port: args.port }),
+    ...omitUndefined({ port: args.port }),
   }
 }
 

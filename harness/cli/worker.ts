@@ -1,7 +1,7 @@
 /** `schism worker`: executes the runs that other commands put into a queue, until Ctrl-C. */
 
 import { type BackendName, backendNames } from '../../results/backends.ts'
-import { type Conclusion, concludeWith, VALID } from '../../results/outcome.ts'
+import { type Conclusion, conclusionFromReason, VALID } from '../../results/outcome.ts'
 import { pluralize } from '../../results/report/text.ts'
 import { backends } from '../backends/index.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
@@ -81,7 +81,7 @@ async function work(
       .clean({ all: false })
       .catch((error: unknown) => printLine(`warning: ${messageOf(error)}`))
   const redis = await awaitRedis(address, signal, printLine)
-  if (redis === undefined) return [concludeWith('infrastructure', 'no Redis has answered')]
+  if (redis === undefined) return [conclusionFromReason('infrastructure', 'no Redis has answered')]
   const worker = new QueueWorker({
     ...host,
     address,

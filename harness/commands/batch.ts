@@ -2,8 +2,8 @@
 import { outcomes, type Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import {
-  describeViolationShare,
-  type ViolationShare,
+  describeViolationRate,
+  type ViolationRate,
   withConfidenceInterval,
 } from '../../results/violation-share.ts'
 import { monotonicMs } from '../base/clock.ts'
@@ -38,7 +38,7 @@ export interface BatchResult {
   readonly results: readonly (RunResult & { readonly seed: number })[]
   readonly worst: RunResult | undefined
   /** The share of violations, if there are several runs that may differ. */
-  readonly repeated: ViolationShare | undefined
+  readonly repeated: ViolationRate | undefined
   /** The report of the worst run, followed by a summary of all runs; absent if that run has no report. */
   readonly text: string | undefined
   /** Problems that `text` does not mention, one line each. */
@@ -68,7 +68,7 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
   )[0]
   const repeated = count > 1 && !batch.isExact ? withConfidenceInterval(share) : undefined
   const unjudged = share.unjudged > 0 ? `; ${share.unjudged} more have no verdict` : ''
-  const more = [...(repeated ? [describeViolationShare(repeated) + unjudged] : []), ...lines]
+  const more = [...(repeated ? [describeViolationRate(repeated) + unjudged] : []), ...lines]
   const text =
     worst?.report &&
     [

@@ -12,7 +12,7 @@ import type { Executor } from '../executor/executor.ts'
 import { type LocalExecutorOptions, withLocalExecutor } from '../executor/local.ts'
 import type { Coordinator } from '../executor/queue/coordinator.ts'
 import type { Progress } from '../run/progress.ts'
-import { rememberCode } from '../run/trust.ts'
+import { markCodeTrusted } from '../run/trust.ts'
 import type { Violation } from '../search/minimize/violation.ts'
 
 /** Where a command executes its runs, and where it reports progress. */
@@ -64,7 +64,7 @@ export const withExecutors = <T>(
       `--${address === undefined ? 'jobs' : 'queue'}: cannot be combined with --hosts, because runs would disturb each other`,
     )
   openStore(store)
-  rememberCode(runs)
+  markCodeTrusted(runs)
   const options = { store, limits, jobs, printLine }
   return withLocalExecutor({ ...options, observer }, async (local) => {
     if (address === undefined) return use({ executor: local, local })

@@ -1,12 +1,16 @@
 /** A hunt executes many seeded runs until one breaks the promise, and minimizes that run. */
 
 import chalk from 'chalk'
-import { conclude } from '../../results/outcome.ts'
+import { deriveConclusion } from '../../results/outcome.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { createSeedOrderChooser } from '../search/hunt/choosers.ts'
-import { describeCounts, describeCoverage, describeProspects } from '../search/hunt/coverage.ts'
+import {
+  describeCounts,
+  describeCoverage,
+  describeHuntSaturation,
+} from '../search/hunt/coverage.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
 import { type HuntResult, runHunt } from '../search/hunt/hunt.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
@@ -74,7 +78,7 @@ const measureNode = async (
   const found = await coverage.functions.measureNode(executor, coverage.tookMs, signal)
   if (found === undefined) return summary
   const message = `a run with Node's coverage on has a violation, which does not replay without it: ${found}`
-  return conclude([{ code: 'too-few-verdicts', message }])
+  return deriveConclusion([{ code: 'too-few-verdicts', message }])
 }
 
 /** Minimizes the violation, if there is one. The violation is still reported if the minimized run cannot be stored. */
@@ -100,7 +104,7 @@ export const describeHuntReport = ({ coverage, summary, minimized }: HuntReport)
     ...(minimized === undefined ? [] : [describeMinimizedRun(minimized)]),
     describeCounts(coverage),
     ...describeCoverage(coverage),
-    ...(summary.outcome === 'valid' ? [describeProspects(coverage)] : []),
+    ...(summary.outcome === 'valid' ? [describeHuntSaturation(coverage)] : []),
     ...summary.reasons
       .filter(({ code }) => code !== 'not-reproduced')
       .map(({ message }) => chalk.yellow(message)),

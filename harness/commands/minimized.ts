@@ -1,7 +1,7 @@
 /** Describes the minimized run of a hunt or of `shrink`. */
 
-import { describeViolationShare } from '../../results/violation-share.ts'
-import type { Trial } from '../search/minimize/confirmation.ts'
+import { describeViolationRate } from '../../results/violation-share.ts'
+import type { ConfirmationResult } from '../search/minimize/confirmation.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
 import { describeSize } from '../search/minimize/size.ts'
 
@@ -21,9 +21,9 @@ export const describeMinimizedRun = ({
     ...(mayHaveNeedlessFaults
       ? ['it may have faults that it does not need: no exact run has tried it without each of them']
       : []),
-    ...(repeated ? [describeViolationShare(repeated, 'the minimized run showed the anomaly')] : []),
+    ...(repeated ? [describeViolationRate(repeated, 'the minimized run showed the anomaly')] : []),
     ...(exactness ? [exactness.message] : []),
-    ...Object.values(confirmation ?? {}).map(({ message }: Trial) => message),
+    ...Object.values(confirmation ?? {}).map(({ message }: ConfirmationResult) => message),
     ...(savedTo === undefined ? [] : [`saved to ${savedTo}`]),
   ].join('\n')
 

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path'
 import type { BackendName } from '../../results/backends.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { isLimitOfBackend } from '../../results/outcome.ts'
 import { chooseBackend, findAlternative, planOnBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
@@ -12,7 +12,7 @@ import { EnvironmentError } from '../base/errors.ts'
 import { withLocalExecutor } from '../executor/local.ts'
 import { resolveFileNames } from '../run/own-files.ts'
 import { resolveWorkloadName } from '../run/plan.ts'
-import { findScheduleSource, listDemands } from '../run/request.ts'
+import { deriveRunRequirements, findScheduleSource } from '../run/request.ts'
 import { toFaultName } from '../run/schedule/short-form.ts'
 import { hideOptions } from '../run/secret-options.ts'
 import { findAbilities } from '../search/hunt/abilities.ts'
@@ -71,7 +71,7 @@ export const withHunt = async <T>(
     const begun = monotonicMs()
     execution.queue?.withdrawAfter(allMs)
     const abilities = await findHuntAbilities(open, found, execution, context)
-    const hunt = { ...open, ...defined({ abilities }) }
+    const hunt = { ...open, ...omitUndefined({ abilities }) }
     // Generate one run and discard it, so that invalid settings throw before any run starts.
     drawRun(hunt, 1, catalog)
     for (const remark of found.remarks) printLine(remark)
@@ -138,9 +138,9 @@ const specifyWorkingHunt = async (
   const obstacle = verdict.reasons.find(isLimitOfBackend)
   if (obstacle === undefined) return hunt
   printLine(`running in containers: ${obstacle.message.split('\n')[0]}`)
-  const backend = findAlternative(listDemands(found, request.parameters), hunt.backend)
+  const backend = findAlternative(deriveRunRequirements(found, request.parameters), hunt.backend)
   return specifyHunt(
-    { ...request, parameters: { ...request.parameters, ...defined({ backend }) } },
+    { ...request, parameters: { ...request.parameters, ...omitUndefined({ backend }) } },
     found,
     printLine,
   )
@@ -161,7 +161,7 @@ const specifyHunt = async (
     ...found.spec,
     timeLimitS: backends[backend].hunt.timeLimitS,
     ...resolveFileNames(parameters, found.catalog),
-    ...defined({
+    ...omitUndefined({
       planFile,
       workload: name,
       workloadFile: found.catalog.workloads.get(name ?? '')?.file,
@@ -169,7 +169,7 @@ const specifyHunt = async (
     backend,
     options: hideOptions({ ...found.spec, workload: name, options }, found.catalog).options,
   })
-  const demand = listDemands(found, parameters)
+  const demand = deriveRunRequirements(found, parameters)
   const preferences = { asked, prefersSimulation: () => true, prefersVirtualTime: true, remark }
   // A hunt that draws its own schedules keeps to the abilities of its backend.
   if ((planFile ?? parameters.template) === undefined)

@@ -1,7 +1,7 @@
 /** Plans the runs that repeat a recorded run, a finding or a known bug. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { outcomeOfReason, type Reason } from '../../results/outcome.ts'
 import { files } from '../../results/store.ts'
 import { backends } from '../backends/index.ts'
@@ -29,7 +29,7 @@ export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch
   const { expect, runs, budgetMs } = request
   const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
   if (seeds && runs !== undefined) throw new UsageError('--runs: cannot be combined with --seeds')
-  const run = { ...recorded.run, ...defined({ expect }) }
+  const run = { ...recorded.run, ...omitUndefined({ expect }) }
   const count = seeds?.count ?? runs ?? 1
   const isExact = backends[run.backend].isDeterministic && seeds === undefined
   const isTraced = isExact && count > 1 && backends[run.backend].isInspectable

@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { readJson } from '../../results/archive/read-json.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import {
   type Conclusion,
-  conclude,
-  concludeWith,
+  conclusionFromReason,
+  deriveConclusion,
   INTERRUPTION,
   VIOLATION,
 } from '../../results/outcome.ts'
@@ -96,7 +96,7 @@ const readViolation = async (
   const executed = readJson(join(folder, EXECUTED_FILE), executedSchedule)
   // The minimizer executes variants of this run, so use the trusted spec: a finding's run.json may name unvetted code.
   const { id, startedAt, clockOrigin, environment } = readRun(folder)
-  const run = { ...trusted, id, startedAt, environment, ...defined({ clockOrigin }) }
+  const run = { ...trusted, id, startedAt, environment, ...omitUndefined({ clockOrigin }) }
   return findViolation({ ...judged, folder, run, executed, tookMs: 0 }, anomaly)
 }
 
@@ -136,9 +136,9 @@ const concludeMissing = (
   last: RunResult | undefined,
   signal: AbortSignal,
 ): Conclusion => {
-  if (signal.aborted) return conclude([INTERRUPTION])
-  if (last?.verdict.outcome === 'error') return conclude(last.verdict.reasons)
+  if (signal.aborted) return deriveConclusion([INTERRUPTION])
+  if (last?.verdict.outcome === 'error') return deriveConclusion(last.verdict.reasons)
   const why =
     last && last.verdict.outcome !== 'valid' ? `; the last one: ${describeResult(last)}` : ''
-  return concludeWith('not-reproduced', `no ${anomaly} in ${pluralize(runs, 'run')}${why}`)
+  return conclusionFromReason('not-reproduced', `no ${anomaly} in ${pluralize(runs, 'run')}${why}`)
 }

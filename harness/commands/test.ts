@@ -8,7 +8,7 @@ import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import type { Job, RunResult } from '../executor/executor.ts'
 import { planRun } from '../run/plan.ts'
-import { listDemands, makeRequest } from '../run/request.ts'
+import { deriveRunRequirements, makeRequest } from '../run/request.ts'
 import type { ViolationPolicy } from '../run/run.ts'
 import type { Batch, BatchReview } from './batch.ts'
 import { type CommandContext, hasContainerEngine } from './execution.ts'
@@ -32,7 +32,7 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
     prefersSimulation: async () => !(await hasContainerEngine(queueAddress)),
     remark: printLine,
   }
-  const demand = listDemands(system, parameters)
+  const demand = deriveRunRequirements(system, parameters)
   const { request, run } = await planOnBackend(demand, preferences, (backend) => {
     const request = makeRequest({ system, backend, parameters, options, planFile, warn })
     return { request, run: planRun(request, system.catalog) }

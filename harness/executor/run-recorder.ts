@@ -1,7 +1,7 @@
 /** Collects the recording of one run (`plugin/recording.ts`). */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { Json, Observation } from '../../checkers/shared/fault-events.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import type { RecordedEvent, RecordedOperation, Recording } from '../plugin/recording.ts'
 import type { RunProgress } from '../run/progress.ts'
 
@@ -55,7 +55,7 @@ export class RunRecorder {
       at: this.toSeconds(time),
       thread: process % this.threads,
       f,
-      ...defined({ key: key as string | number | undefined }),
+      ...omitUndefined({ key: key as string | number | undefined }),
       value: (value ?? null) as Json,
       endS: this.toSeconds(event.time),
       outcome: event.type,

@@ -7,7 +7,7 @@ import { classifyError } from '../base/classify-error.ts'
 import { Interrupted } from '../base/errors.ts'
 import { guardOutput } from '../base/output-guard.ts'
 import { killOwnTree } from '../base/platform.ts'
-import { oneAtATime, succeeds } from '../base/promises.ts'
+import { createSerialQueue, succeeds } from '../base/promises.ts'
 import { abortRunsWithError, hasAbortedRun } from '../base/uncaught.ts'
 import type { RunProgress } from '../run/progress.ts'
 import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
@@ -33,7 +33,7 @@ export type MessageFromRunner =
 guardOutput()
 
 const runner = new JobRunner()
-const inTurn = oneAtATime()
+const inTurn = createSerialQueue()
 let current: { readonly job: Job; readonly interrupt: AbortController } | undefined
 
 /** Sends a message to the parent. Never rejects, even if the parent has died. */

@@ -4,14 +4,14 @@
  */
 import type { Checker, CheckerPlugin } from '../../checkers/core/checker.ts'
 import { getOwnValue } from '../../checkers/core/maps.ts'
-import { configureModel, type Model, NotInModel } from '../../checkers/core/model.ts'
+import { configureModel, type Model, UnsupportedOperationError } from '../../checkers/core/model.ts'
 import type { DeclaredValues, OptionDeclarations } from '../../checkers/core/options.ts'
 import casRegister from '../../checkers/models/cas-register.ts'
 import { unknownIfVacuous } from '../../checkers/weak-consistency/unknown-if-vacuous.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { UsageError } from '../base/errors.ts'
 import { parseOptions } from '../base/options.ts'
-import { suggestion } from '../base/suggestion.ts'
+import { formatDidYouMean } from '../base/suggestion.ts'
 import type { OptionTexts } from '../plugin/options.ts'
 import { builtInCheckers, builtInModels } from './built-in.ts'
 import type { CheckerChoice } from './input.ts'
@@ -103,14 +103,14 @@ const selectIsolationCheckers = async (
     throw new OptionError(
       isolation.sources.length === 0
         ? `--version-order: not needed, because the reads of ${name} contain the version order`
-        : `unknown version order ${JSON.stringify(wrong)}${suggestion(wrong, isolation.sources)}`,
+        : `unknown version order ${JSON.stringify(wrong)}${formatDidYouMean(wrong, isolation.sources)}`,
     )
   const unknown = tolerate?.find(
     (type) => !isolation.anomalies.includes(type.replace(/-(process|realtime)$/, '')),
   )
   if (unknown !== undefined)
     throw new OptionError(
-      `--tolerate: unknown anomaly ${JSON.stringify(unknown)}${suggestion(unknown, isolation.anomalies)}`,
+      `--tolerate: unknown anomaly ${JSON.stringify(unknown)}${formatDidYouMean(unknown, isolation.anomalies)}`,
     )
   if (choice.failedCas !== undefined) return undefined
   const levels = (consistency ?? [ALL_LEVELS]).map((level) => {
@@ -120,7 +120,7 @@ const selectIsolationCheckers = async (
     )
     if (checker === undefined)
       throw new OptionError(
-        `unknown consistency ${JSON.stringify(level)}${suggestion(level, [...isolation.levels, ALL_LEVELS])}`,
+        `unknown consistency ${JSON.stringify(level)}${formatDidYouMean(level, [...isolation.levels, ALL_LEVELS])}`,
       )
     const title = consistency === undefined ? name : level === ALL_LEVELS ? SPECTRUM : level
     return [title, hasRealTime ? checker : omitRealTimeLevelsFromStats(checker)] as const
@@ -140,7 +140,7 @@ export const notAModelError = async (
       `--model ${name}: expected a data type, such as register or list-append; did you mean --consistency ${name}?`,
     )
   const known = [...Object.keys(builtInModels), ...checkers.keys()]
-  return new OptionError(`unknown model ${JSON.stringify(name)}${suggestion(name, known)}`)
+  return new OptionError(`unknown model ${JSON.stringify(name)}${formatDidYouMean(name, known)}`)
 }
 
 const checkerWithoutOption = (name: string, option: string | undefined): OptionError =>
@@ -168,7 +168,7 @@ export const applyModelSettings = (
   if (failedCas === undefined && initial === undefined && initials === undefined) return model
   return applyOption(failedCas === undefined ? 'initial' : 'failed-cas', () =>
     configureModel(model, {
-      ...defined({ failedCas }),
+      ...omitUndefined({ failedCas }),
       ...initialStates({ initial, initials }),
     }),
   )
@@ -190,7 +190,7 @@ const applyOption = <T>(option: string, make: () => T): T => {
   try {
     return make()
   } catch (error) {
-    if (!(error instanceof NotInModel)) throw error
+    if (!(error instanceof UnsupportedOperationError)) throw error
     throw new OptionError(`--${option}: ${error.message}`)
   }
 }
@@ -252,7 +252,9 @@ const withFallbackLevels = async (
   // `linearizable` and `spectrum` need no help from other levels. They are the common case, so they skip loading those
   // checkers.
   if (name === DEFAULT || name === SPECTRUM) return unknownIfVacuous(level, model)
-  const { atLevel } = await import('../../checkers/weak-consistency/spectrum/at-level.ts')
+  const { withLevelFallback: atLevel } = await import(
+    '../../checkers/weak-consistency/spectrum/at-level.ts'
+  )
   return unknownIfVacuous(atLevel(name, level, model), model)
 }
 
@@ -264,7 +266,7 @@ const unknownLevel = async (name: string): Promise<string> => {
     return `--consistency ${name}: ${name} is a checker, not a consistency level`
   if ([...checkers.values()].some(({ isolation }) => isolation?.at(name, []) !== undefined))
     return `--consistency ${name}: an isolation level, which only works with --model list-append or rw-register`
-  return `unknown consistency ${JSON.stringify(name)}${suggestion(name, names)}`
+  return `unknown consistency ${JSON.stringify(name)}${formatDidYouMean(name, names)}`
 }
 
 const loadChecker = async (name: string): Promise<CheckerPlugin | undefined> =>

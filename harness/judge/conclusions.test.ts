@@ -1,11 +1,14 @@
 import { describe, expect, test } from 'vitest'
-import { conclude, exitCodeOf, type ReasonCode } from '../../results/outcome.ts'
+import { deriveConclusion, exitCodeOf, type ReasonCode } from '../../results/outcome.ts'
 import { concludeRuns, OutcomeTally } from './conclusions.ts'
 
-const valid = { ...conclude([]), anomalies: [] }
-const without = (code: ReasonCode) => ({ ...conclude([{ code, message: code }]), anomalies: [] })
+const valid = { ...deriveConclusion([]), anomalies: [] }
+const without = (code: ReasonCode) => ({
+  ...deriveConclusion([{ code, message: code }]),
+  anomalies: [],
+})
 const showing = (...types: readonly string[]) => ({
-  ...conclude([], true),
+  ...deriveConclusion([], true),
   anomalies: types.map((type) => ({ type, summary: '', ops: [], checker: 'set' })),
 })
 

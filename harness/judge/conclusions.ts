@@ -2,7 +2,7 @@
 
 import {
   type Conclusion,
-  conclude,
+  deriveConclusion,
   isAbandonment,
   type Outcome,
   outcomeOfReason,
@@ -34,7 +34,7 @@ export const concludeRuns = (
   const reasons = [...verdicts.flatMap((verdict) => verdict.reasons), ...more]
   if (verdicts.length === 0) reasons.push({ code: 'not-run', message: 'no run has ended' })
   const found = verdicts.flatMap(({ anomalies }) => anomalies.map(({ type }) => type))
-  return applyExpectation(conclude(reasons, found.length > 0), found, expect)
+  return applyExpectation(deriveConclusion(reasons, found.length > 0), found, expect)
 }
 
 const applyExpectation = (
@@ -47,7 +47,7 @@ const applyExpectation = (
   const wanted = `expected ${expect === '' ? 'a violation' : `the violation ${types.join(' or ')}`}`
   if (plain.outcome === 'valid') {
     const expected = `${wanted}, found none`
-    return { ...conclude([{ code: 'not-reproduced', message: expected }]), expected }
+    return { ...deriveConclusion([{ code: 'not-reproduced', message: expected }]), expected }
   }
   if (plain.outcome !== 'violation')
     return { ...plain, expected: `${wanted}, but there is no verdict` }
@@ -55,7 +55,7 @@ const applyExpectation = (
   if (others.length === 0) {
     // The expected violation was found, so unknown verdicts of other runs are ignored. Errors and interrupts still count.
     const failures = plain.reasons.filter((reason) => outcomeOfReason(reason) !== 'unknown')
-    return { ...conclude(failures), expected: `${wanted}: found it` }
+    return { ...deriveConclusion(failures), expected: `${wanted}: found it` }
   }
   const also = found.some((type) => types.includes(type)) ? 'and also ' : ''
   return { ...plain, expected: `${wanted}, ${also}found ${others.join(', ')}` }
@@ -105,6 +105,6 @@ export class OutcomeTally {
       const message = `${judged} of ${runs} runs have a verdict, which is too few${why}`
       reasons.push({ code: 'too-few-verdicts', message })
     }
-    return applyExpectation(conclude(reasons, anomalies.size > 0), [...anomalies], expect)
+    return applyExpectation(deriveConclusion(reasons, anomalies.size > 0), [...anomalies], expect)
   }
 }

@@ -2,8 +2,8 @@
 
 import type { CheckerPlugin, Limits, Verdict } from '../../checkers/core/checker.ts'
 import type { Call, History } from '../../checkers/core/history/history.ts'
-import { ALL_OTHERS, type Rule, withRules } from '../../checkers/core/rule.ts'
-import { successes } from '../../checkers/rules/situations.ts'
+import { MATCH_ANY_ANOMALY, type Rule, withRules } from '../../checkers/core/rule.ts'
+import { successfulOperations } from '../../checkers/rules/situations.ts'
 import { asDefinition } from '../base/define.ts'
 import { messageOf } from '../base/errors.ts'
 import type { DataType, DataTypes } from '../plugin/data-types.ts'
@@ -65,8 +65,8 @@ const describeRule = (summary: string): Rule => ({
   says: summary,
   broken: `broke the rule "${summary}"`,
   source: 'your own checker',
-  situation: successes,
-  anomalies: ALL_OTHERS,
+  situation: successfulOperations,
+  anomalies: MATCH_ANY_ANOMALY,
 })
 
 const unknown = (what: string): Verdict => ({ valid: 'unknown', reason: `the checker ${what}` })

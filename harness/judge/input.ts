@@ -27,7 +27,7 @@ export interface JudgeInput extends ReadOptions {
   readonly path: string
   readonly choice?: CheckerChoice
   /** The files with plug-ins that the user has named for this check. */
-  readonly ownFiles?: OwnFiles
+  readonly ownFiles?: UserPlugInFiles
   /** Adds a linearization to the verdict, or the longest partial one. */
   readonly show?: 'witness'
   /** Errors of a run that has just ended. If absent, they are read from the run's stored verdict. */
@@ -40,7 +40,7 @@ export interface JudgeInput extends ReadOptions {
   readonly verdict?: VerdictRecord
 }
 
-export interface OwnFiles {
+export interface UserPlugInFiles {
   /** Files whose default export is a workload. */
   readonly workloadFiles?: readonly string[] | undefined
   readonly plugIns?: readonly string[] | undefined

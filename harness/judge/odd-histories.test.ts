@@ -4,15 +4,15 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Checker, Limits } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
-import { answersChecker } from '../../checkers/run/answers.ts'
+import { malformedResponseChecker } from '../../checkers/run/answers.ts'
 import { createCrashChecker } from '../../checkers/run/processes.ts'
 import { createRecoveryChecker } from '../../checkers/run/recovery.ts'
 import { readEpisodes } from '../../checkers/shared/fault-events.ts'
-import { lines } from '../../checkers/testing/histories.ts'
+import { parseHistoryLines } from '../../checkers/testing/histories.ts'
 import {
+  edgeCaseEdits,
   inheritedNames,
   type JsonEdit,
-  oddEdits,
   withEdits,
 } from '../../checkers/testing/odd-values.ts'
 import { assertWithCoverage, propertyRuns } from '../../checkers/testing/runs.ts'
@@ -77,7 +77,7 @@ test('checkers still give a verdict after fields of a history are replaced by un
   const samples = fc.noBias(fc.constantFrom(...sampleHistories.values()))
   const some = fc.noBias(fc.shuffledSubarray([...checkers], { minLength: checkers.size }))
   assertWithCoverage(
-    fc.property(samples, oddEdits(), some, (events, edits, shuffled) => {
+    fc.property(samples, edgeCaseEdits(), some, (events, edits, shuffled) => {
       const history = read(events)
       const chosen: (readonly [string, Checker])[] = []
       for (const entry of shuffled)
@@ -97,13 +97,13 @@ test('a history with malformed nemesis records still gets a verdict', () => {
   const chosen = [
     ...own,
     ...Object.entries({
-      answers: answersChecker,
+      answers: malformedResponseChecker,
       processes: crashChecker,
       recovery: recoveryChecker,
     }),
   ]
   fc.assert(
-    fc.property(oddEdits(), (edits) => void judge(historyWithAllNemesisEvents, edits, chosen)),
+    fc.property(edgeCaseEdits(), (edits) => void judge(historyWithAllNemesisEvents, edits, chosen)),
     { numRuns: propertyRuns(20) },
   )
 })
@@ -137,7 +137,7 @@ test.each([
   ['[["r",{"toString":1},[{"toString":1}]]]'],
 ])('every checker gives a verdict on the value %s', (value) => {
   for (const f of ['txn', 'command', 'read', 'write']) {
-    const events = [...lines(`0 invoke ${f} ${value}`, `0 ok ${f} ${value}`)]
+    const events = [...parseHistoryLines(`0 invoke ${f} ${value}`, `0 ok ${f} ${value}`)]
     expect(judge(events, [], [...checkers])).toBe(true)
   }
 })
@@ -147,7 +147,7 @@ test.each(inheritedNames)(
   (name) => {
     const validityOf = (checker: string, f: string, value: string) => {
       const operations = [`0 invoke ${f} ${value}`, `0 ok ${f} ${value}`]
-      return checkers.get(checker)!(lines(...operations), fewSteps()).valid
+      return checkers.get(checker)!(parseHistoryLines(...operations), fewSteps()).valid
     }
     for (const checker of ['linearizable', 'sequential'])
       expect(validityOf(checker, name, '1')).toBe('unknown')
@@ -158,7 +158,12 @@ test.each(inheritedNames)(
 
 test('a write of a huge size is judged within few steps', () => {
   const write = `write {"record":1,"size":${2 ** 50},"offset":0}`
-  const history = lines(`0 invoke ${write}`, `0 ok ${write}`, '0 invoke read', '0 ok read [1,1]')
+  const history = parseHistoryLines(
+    `0 invoke ${write}`,
+    `0 ok ${write}`,
+    '0 invoke read',
+    '0 ok read [1,1]',
+  )
   expect(checkers.get('file-contents')!(history, fewSteps())).toMatchObject({
     anomalies: [{ type: 'lost', summary: expect.stringContaining('nothing in cell 2') }],
   })

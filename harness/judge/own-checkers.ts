@@ -6,7 +6,7 @@ import { resolve } from 'node:path'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
-import { suggestion } from '../base/suggestion.ts'
+import { formatDidYouMean } from '../base/suggestion.ts'
 import type { Workload } from '../plugin/workload.ts'
 
 /** The TypeScript or JavaScript files from which a run takes plug-ins. */
@@ -21,7 +21,7 @@ export const listRunFiles = ({
  * The names of the checkers in a run's files that can judge its workload.
  * @throws UsageError on a replay, if one of the original run's checkers is missing
  */
-export const chooseOwnCheckers = (
+export const chooseUserCheckers = (
   run: Omit<SystemSpec, 'system'> & Pick<RunSpec, 'checkers'>,
   workload: Workload,
   { checkers, workloads }: Catalog,
@@ -40,7 +40,7 @@ export const chooseOwnCheckers = (
   for (const [name, { dataType }] of own)
     if (dataType !== undefined && !known.includes(dataType))
       throw new UsageError(
-        `checker ${name}: unknown dataType ${JSON.stringify(dataType)}${suggestion(dataType, [...new Set(known)])}`,
+        `checker ${name}: unknown dataType ${JSON.stringify(dataType)}${formatDidYouMean(dataType, [...new Set(known)])}`,
       )
   return listApplicableCheckers(workload, new Map(own))
 }
@@ -53,7 +53,7 @@ export const listApplicableCheckers = (
   [...checkers].flatMap(([name, { dataType = client }]) => (dataType === client ? [name] : []))
 
 /** Wraps a workload so that its plans include the user-defined checkers that the run names. */
-export const withOwnCheckers = (
+export const withUserCheckers = (
   workload: Workload,
   { checkers: names = [] }: Pick<RunSpec, 'checkers'>,
   catalog: Pick<Catalog, 'checkers'>,

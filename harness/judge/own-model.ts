@@ -12,7 +12,7 @@ import {
 } from '../../checkers/core/js-values.ts'
 import type { Model as CheckerModel, RecordedOperation } from '../../checkers/core/model.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
-import { suggestion } from '../base/suggestion.ts'
+import { formatDidYouMean } from '../base/suggestion.ts'
 
 /** A call as a model sees it. */
 export interface ModelCall<F extends string = string, Value = unknown, Result = unknown> {
@@ -157,7 +157,7 @@ class Stepper {
       throw this.refuse('expected { init, step }: an initial state and a step function')
     const unknown = Object.keys(model).find((name) => !MEMBERS.includes(name))
     if (unknown !== undefined)
-      throw this.refuse(`unknown member ${unknown}${suggestion(unknown, MEMBERS)}`)
+      throw this.refuse(`unknown member ${unknown}${formatDidYouMean(unknown, MEMBERS)}`)
     if (model.readOnly !== undefined && !Array.isArray(model.readOnly))
       throw this.refuse('readOnly: expected a list of names of operations')
     this.model = model

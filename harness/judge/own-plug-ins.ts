@@ -13,8 +13,8 @@ import { kindOfDefinition } from '../base/define.ts'
 import { UsageError } from '../base/errors.ts'
 import type { Test } from '../plugin/test.ts'
 import type { Workload } from '../plugin/workload.ts'
-import type { JudgeInput, OwnFiles } from './input.ts'
-import { listApplicableCheckers, listRunFiles, withOwnCheckers } from './own-checkers.ts'
+import type { JudgeInput, UserPlugInFiles } from './input.ts'
+import { listApplicableCheckers, listRunFiles, withUserCheckers } from './own-checkers.ts'
 import { checkDefinition, type Exports, importFile } from './user-file.ts'
 
 /** The member of the catalog for each kind of definition. A run has one system, so systems are not collected. */
@@ -104,9 +104,9 @@ const toKebabCase = (name: string): string =>
   name.replaceAll(/(?<=[a-z\d])(?=[A-Z])|_/g, '-').toLowerCase()
 
 /** Adds the definitions in these files. @throws UsageError, also for a file that defines nothing */
-export const withOwnPlugIns = async <C extends Definitions>(
+export const withUserPlugIns = async <C extends Definitions>(
   catalog: C,
-  { workloadFiles = [], plugIns = [] }: OwnFiles,
+  { workloadFiles = [], plugIns = [] }: UserPlugInFiles,
 ): Promise<C> => {
   let all = catalog
   for (const file of plugIns) {
@@ -127,7 +127,7 @@ export const listCheckers = (file: string, exports: Exports): Catalog['checkers'
 /** Loads the definitions in the files passed to `schism check`. @throws UsageError */
 export const loadNamedFiles = ({
   ownFiles = {},
-}: Pick<JudgeInput, 'ownFiles'>): Promise<Definitions> => withOwnPlugIns(NONE, ownFiles)
+}: Pick<JudgeInput, 'ownFiles'>): Promise<Definitions> => withUserPlugIns(NONE, ownFiles)
 
 /** Loads the files that the user named for this check, or else the run's files that this process has already loaded. */
 const loadForRun = async (run: RunRecord, input: JudgeInput): Promise<Definitions> => {
@@ -163,7 +163,7 @@ export const findUserWorkload = async (
       `${input.path}: the run was judged by your own checker ${missing}; add --plug-in FILE with the file that exports it`,
     )
   // Use every applicable checker in the user's files, including checkers that were written after the run.
-  return withOwnCheckers(
+  return withUserCheckers(
     workload,
     { checkers: listApplicableCheckers(workload, own.checkers) },
     own,

@@ -2,10 +2,10 @@
 
 import type { Checker } from '../../checkers/core/checker.ts'
 import { withRules } from '../../checkers/core/rule.ts'
-import { answersChecker } from '../../checkers/run/answers.ts'
+import { malformedResponseChecker } from '../../checkers/run/answers.ts'
 import { assertionChecker } from '../../checkers/run/assertions.ts'
 import { completionChecker } from '../../checkers/run/completion.ts'
-import { excuseDifferences } from '../../checkers/run/differences.ts'
+import { excuseRefusedSyscalls } from '../../checkers/run/differences.ts'
 import { createFaultEffectChecker } from '../../checkers/run/faults.ts'
 import { excuseOutages } from '../../checkers/run/outage.ts'
 import { createPerformanceChecker } from '../../checkers/run/performance.ts'
@@ -16,11 +16,11 @@ import { relaxForScript } from '../../checkers/run/script.ts'
 import type { RequestedLoad } from '../../checkers/run/slow-host.ts'
 import { excuseForcedDataLoss } from '../../checkers/run/tolerance.ts'
 import { backendTraits, testsProgram } from '../../results/backends.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { parseLatencyGoals } from '../../results/run-parameters.ts'
 import { UsageError } from '../base/errors.ts'
-import { readOwnOptions } from '../base/options.ts'
+import { readDeclaredOptions } from '../base/options.ts'
 import { random } from '../base/random.ts'
 import type { Plan, Workload } from '../plugin/workload.ts'
 import { findJudgedPromise, findLevel, noteAllowedAnomalies } from './promise.ts'
@@ -41,7 +41,7 @@ const planForPromise = (run: RunRecord, workload: Workload, claimed: string): Pl
   return workload.plan({
     random: random(run.seed).fork('workload'),
     threads: run.concurrency,
-    options: readOwnOptions(workload, run.options),
+    options: readDeclaredOptions(workload, run.options),
     claimed,
     level,
     timestampOrder: run.claim.timestampOrder,
@@ -101,7 +101,7 @@ export const planWorkload = (run: RunRecord, workload: Workload): Plan => {
     ? createPerformanceChecker(goals, isProgram ? plan.checkers.set : undefined)
     : undefined
   const stats = run.rate === 0 ? withoutClients : undefined
-  const checkers = { ...plan.checkers, ...defined({ progress, performance, stats }) }
+  const checkers = { ...plan.checkers, ...omitUndefined({ progress, performance, stats }) }
   const isScripted = run.schedule.calls !== undefined
   const wrapped = Object.entries<Checker>(checkers).map(([name, check]) => [
     name,
@@ -129,17 +129,17 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
   const mayRefuseTornFiles = run.userSystem === undefined || run.acceptFailedRestart === true
   const crashes = excuseOutages(
     'exits',
-    excuseDifferences(excuseForcedDataLoss(createCrashChecker({ mayRefuseTornFiles }))),
+    excuseRefusedSyscalls(excuseForcedDataLoss(createCrashChecker({ mayRefuseTornFiles }))),
   )
   const first = {
     // schism does not see the processes of servers that somebody else has started.
     'run-processes': backendTraits[backend].isExternal ? withRules([], crashes) : crashes,
-    'run-answers': answersChecker,
+    'run-answers': malformedResponseChecker,
   }
   const last = {
     'run-recovery': excuseOutages(
       'liveness',
-      excuseDifferences(
+      excuseRefusedSyscalls(
         createRecoveryChecker({ isVirtualTime: backendTraits[backend].isDeterministic }),
       ),
     ),

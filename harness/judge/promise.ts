@@ -2,7 +2,7 @@
 import type { Checker, Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { pluralize } from '../../checkers/shared/format.ts'
-import { limitPolls } from '../../checkers/strong-consistency/sequential/decide-sequential.ts'
+import { withStepLimit } from '../../checkers/strong-consistency/sequential/decide-sequential.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { Workload } from '../plugin/workload.ts'
 
@@ -53,7 +53,10 @@ export const noteAllowedAnomalies = (
         verdicts.set(history, all)
         if (all.filter(({ valid }) => valid === true).length < entries.length) return verdict
         for (const stronger of Object.values(strongest)) {
-          const notes = describeAllowed(stronger(history, limitPolls(limits, NOTE_POLLS)), promise)
+          const notes = describeAllowed(
+            stronger(history, withStepLimit(limits, NOTE_POLLS)),
+            promise,
+          )
           if (notes.length > 0) return { ...verdict, notes: [...(verdict.notes ?? []), ...notes] }
         }
         return verdict

@@ -3,13 +3,13 @@
 import { type Checker, combineValidity } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { explainNoSuccess } from '../../checkers/run/stats.ts'
-import { defined } from '../../results/defined.ts'
-import { conclude, type Reason } from '../../results/outcome.ts'
+import { omitUndefined } from '../../results/defined.ts'
+import { deriveConclusion, type Reason } from '../../results/outcome.ts'
 import type { FoundAnomaly, VerdictRecord } from '../../results/run.ts'
 import { mapStrings } from '../base/foreign-text.ts'
 import { maskSecrets } from '../base/secrets.ts'
 import type { RunningLimits } from './limits.ts'
-import { judgeRules, type RuledVerdict } from './rules.ts'
+import { judgeRules, type VerdictWithRules } from './rules.ts'
 
 /**
  * @param input the folder or file of the history, for the record
@@ -23,7 +23,7 @@ export const judgeHistory = (
   onViolation?: (soFar: VerdictRecord) => void,
 ): VerdictRecord => {
   const stoppedBy: Record<string, Reason | undefined> = {}
-  const verdicts: Record<string, RuledVerdict> = {}
+  const verdicts: Record<string, VerdictWithRules> = {}
   for (const [name, check] of Object.entries(checkers)) {
     limits.takeExceeded()
     const found = check(history, limits)
@@ -47,7 +47,7 @@ export const judgeHistory = (
 /** Combines the verdicts of checkers. @param stoppedBy the limit that stopped a checker, by its name */
 export const makeVerdictRecord = (
   input: string,
-  checkers: Readonly<Record<string, RuledVerdict>>,
+  checkers: Readonly<Record<string, VerdictWithRules>>,
   stoppedBy: Readonly<Record<string, Reason | undefined>> = {},
 ): VerdictRecord => {
   const entries = Object.entries(checkers)
@@ -56,7 +56,7 @@ export const makeVerdictRecord = (
       ? verdict.anomalies.map((anomaly, nth) => ({
           ...anomaly,
           checker,
-          ...defined({ rule: verdict.brokenRules?.[nth] }),
+          ...omitUndefined({ rule: verdict.brokenRules?.[nth] }),
         }))
       : [],
   )
@@ -69,7 +69,7 @@ export const makeVerdictRecord = (
     version: 1,
     input,
     // An untested rule is often the consequence of another reason, so it comes last.
-    ...conclude(
+    ...deriveConclusion(
       reasons.toSorted(
         (a, b) => Number(a.code === 'rule-not-tested') - Number(b.code === 'rule-not-tested'),
       ),
@@ -81,7 +81,7 @@ export const makeVerdictRecord = (
       rules.map((rule) => ({ checker, ...rule })),
     ),
     checkers: Object.fromEntries(
-      entries.map(([name, { valid, stats }]) => [name, { valid, ...defined({ stats }) }]),
+      entries.map(([name, { valid, stats }]) => [name, { valid, ...omitUndefined({ stats }) }]),
     ),
     notes: entries.flatMap(([, verdict]) => verdict.notes ?? []),
   }
@@ -90,7 +90,7 @@ export const makeVerdictRecord = (
 /** Adds reasons from outside the check, such as an infrastructure failure. A violation remains a violation. */
 export const withReasons = (verdict: VerdictRecord, reasons: readonly Reason[]): VerdictRecord => ({
   ...verdict,
-  ...conclude([...reasons, ...verdict.reasons], verdict.valid === false),
+  ...deriveConclusion([...reasons, ...verdict.reasons], verdict.valid === false),
 })
 
 export const withNotes = (verdict: VerdictRecord, notes: readonly string[]): VerdictRecord => ({

@@ -3,11 +3,11 @@
 import { join } from 'node:path'
 import type { History } from '../../checkers/core/history/history.ts'
 import { backendTraits } from '../../results/backends.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
 import { type ConsoleReport, consoleReport } from '../../results/report/console.ts'
 import { MESSAGE_LOG, PASSING_LOG } from '../../results/report/message-lines.ts'
-import { readMessagePieces } from '../../results/report/message-pieces.ts'
+import { readMessageLogChunks } from '../../results/report/message-pieces.ts'
 import { summarizeVerdict, type VerdictSummary } from '../../results/report/proof-context.ts'
 import type { Evidence } from '../../results/report/story/story.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
@@ -112,7 +112,7 @@ const readReplays = async (folder: string) => {
   const { readBranches } = await import('../../results/read-run.ts')
   return {
     replayCommand: formatReplayCommand(folder),
-    ...defined({ branches: readBranches(folder) }),
+    ...omitUndefined({ branches: readBranches(folder) }),
   }
 }
 
@@ -127,7 +127,7 @@ export const readEvidence = async (
   const logs = join(folder, files.logs)
   return {
     logs: nodeLogs(logs, run, findRelevantSpans(history, verdict)),
-    messages: readMessagePieces(logs, MESSAGE_LOG),
-    passing: readMessagePieces(logs, PASSING_LOG),
+    messages: readMessageLogChunks(logs, MESSAGE_LOG),
+    passing: readMessageLogChunks(logs, PASSING_LOG),
   }
 }

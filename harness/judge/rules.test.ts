@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { History } from '../../checkers/core/history/history.ts'
-import { countedAs, defineRules, withRules } from '../../checkers/core/rule.ts'
+import { defineRules, situationFromStat, withRules } from '../../checkers/core/rule.ts'
 import { judgeRules, requireMainRules } from './rules.ts'
 
 const history = History.from([])
 const { main, minor } = defineRules(
   { source: 'this test' },
   {
-    main: { says: 'a', broken: 'broke a', situation: countedAs('a', 'an a'), isMain: true },
-    minor: { says: 'b', broken: 'broke b', situation: countedAs('b', 'a b') },
+    main: { says: 'a', broken: 'broke a', situation: situationFromStat('a', 'an a'), isMain: true },
+    minor: { says: 'b', broken: 'broke b', situation: situationFromStat('b', 'a b') },
   },
 )
 

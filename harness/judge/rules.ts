@@ -2,11 +2,11 @@
 import type { Anomaly, Checker, Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { findBrokenRule, type Rule } from '../../checkers/core/rule.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import type { JudgedRule } from '../../results/rules.ts'
 
 /** A checker's verdict, with its rules. Each anomaly has the name of the rule that it breaks, if the checker declares one. */
-export type RuledVerdict = Verdict & {
+export type VerdictWithRules = Verdict & {
   readonly rules?: readonly Omit<JudgedRule, 'checker'>[]
   readonly brokenRules?: readonly (string | undefined)[]
 }
@@ -27,19 +27,19 @@ export const judgeRules = (
   rules: readonly Rule[],
   verdict: Verdict,
   history: History,
-): RuledVerdict => {
+): VerdictWithRules => {
   const { stats = {} } = verdict
   const anomalies: readonly Anomaly[] = verdict.valid === false ? verdict.anomalies : []
   const broken = anomalies.map((anomaly) => findBrokenRule(rules, anomaly, history))
   const judged = rules.flatMap((rule): Omit<JudgedRule, 'checker'>[] => {
     const { name, says, source, situation, isOfModel } = rule
     const tested = situation.count(history, stats)
-    const common = { name, says, source, situation: situation.text, ...defined({ tested }) }
+    const common = { name, says, source, situation: situation.text, ...omitUndefined({ tested }) }
     const anomaly = anomalies[broken.indexOf(rule)]
     if (anomaly === undefined)
       return tested === undefined ? [] : [{ ...common, status: findStatus(verdict, tested) }]
     const headline = typeof rule.broken === 'string' ? rule.broken : rule.broken(anomaly, stats)
-    return [{ ...common, status: 'broken', headline, ...defined({ isOfModel }) }]
+    return [{ ...common, status: 'broken', headline, ...omitUndefined({ isOfModel }) }]
   })
   return { ...verdict, rules: judged, brokenRules: broken.map((rule) => rule?.name) }
 }

@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest'
 import { History, type HistoryEvent } from '../../checkers/core/history/history.ts'
-import { listSituations, parseActiveFaults, parseMessageKind, Situations } from './situations.ts'
+import {
+  listSituations,
+  parseActiveFaults,
+  parseMessageKind,
+  SituationCoverage,
+} from './situations.ts'
 
 const nemesis = (f: string, type: 'ok' | 'fail' | 'invoke', value: object): HistoryEvent =>
   ({ process: 'nemesis', type, f, value }) as unknown as HistoryEvent
@@ -9,7 +14,7 @@ const injected = (f: string, episode: number, type: 'ok' | 'fail' = 'ok') =>
 const healed = (f: string, episode: number) => nemesis(f, 'ok', { phase: 'healed', episode })
 
 test('a message type counts once for each set of active faults', () => {
-  const situations = new Situations()
+  const situations = new SituationCoverage()
   situations.recordMessage('vote')
   situations.handleEvent(injected('slow', 0))
   situations.recordMessage('vote')
@@ -23,7 +28,7 @@ test('a message type counts once for each set of active faults', () => {
 })
 
 test('a fault without effect does not count', () => {
-  const situations = new Situations()
+  const situations = new SituationCoverage()
   situations.handleEvent(injected('slow', 0, 'fail'))
   situations.handleEvent(nemesis('slow', 'invoke', { phase: 'inject', episode: 1 }))
   situations.recordMessage('vote')

@@ -16,7 +16,7 @@ const SEPARATOR = ': '
 
 const kindOfAssertion = (message: string): string => `assertion, ${message}`
 
-export class Situations {
+export class SituationCoverage {
   private readonly activeFaults = new Map<number, string>()
   /** Active faults → message types received meanwhile. */
   private readonly seen = new Map<string, Set<string>>()
@@ -80,7 +80,7 @@ export const listSituations = (
   lines: readonly LogLine[],
   assertions: readonly ExpectedAssertion[] = [],
 ): readonly string[] => {
-  const situations = new Situations()
+  const situations = new SituationCoverage()
   const begun = findObservations(history, 'phase')[0]?.time ?? 0
   const warnings = lines.flatMap((line) =>
     line.trouble && line.at !== undefined ? [{ at: line.at, kind: kindOfLine(line) }] : [],

@@ -12,7 +12,7 @@ import { BundleError, type BundleRequest, bundle } from '../base/bundle.ts'
 import { messageOf, UsageError } from '../base/errors.ts'
 import { findDeclarationProblem } from '../base/options.ts'
 import { toRunningFile } from '../base/packed.ts'
-import { addBundle, describePlaceOf } from '../base/source-places.ts'
+import { describeErrorLocation, registerSourceMap } from '../base/source-places.ts'
 import { withTempFolder } from '../base/temp-folder.ts'
 import { pathInPackage } from '../base/version.ts'
 
@@ -32,7 +32,7 @@ const root = resolve(import.meta.dirname, '..', '..')
 const extension = extname(import.meta.filename)
 
 /** Resolves an export of the package `schism` to the running module. */
-export const findOwnModule = (name: string): string | undefined => {
+export const resolveSchismModule = (name: string): string | undefined => {
   if (!/^schism(\/|$)/.test(name)) return undefined
   const { exports } = JSON.parse(readFileSync(pathInPackage('package.json'), 'utf8'))
   const entry = exports[name.replace('schism', '.')]
@@ -42,7 +42,7 @@ export const findOwnModule = (name: string): string | undefined => {
 
 /** Resolves an import in a user's file. */
 export const findPackage: NonNullable<BundleRequest['inside']> = async (name, from, find) =>
-  findOwnModule(name) ?? (await find(name, from)) ?? find(name, join(root, 'package.json'))
+  resolveSchismModule(name) ?? (await find(name, from)) ?? find(name, join(root, 'package.json'))
 
 const textOf = async (path: string, file: string): Promise<string> => {
   try {
@@ -55,7 +55,7 @@ const textOf = async (path: string, file: string): Promise<string> => {
         'import.meta.url': JSON.stringify(pathToFileURL(file).href),
       },
       outside: async (name, from, find) => {
-        const own = findOwnModule(name)
+        const own = resolveSchismModule(name)
         return own === undefined ? findPackage(name, from, find) : toRunningFile(own)
       },
     })
@@ -82,11 +82,11 @@ const load = (path: string, text: string): Promise<Exports> =>
     const module = join(folder, 'system.mjs')
     await writeFile(module, text)
     const { href } = pathToFileURL(module)
-    addBundle(href, text)
+    registerSourceMap(href, text)
     return import(href)
   }).catch((error: unknown) => {
     throw new UsageError(
-      `${path}: cannot be loaded: ${explainLoadError(error)}${describePlaceOf(error)}`,
+      `${path}: cannot be loaded: ${explainLoadError(error)}${describeErrorLocation(error)}`,
     )
   })
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
-import { lines } from '../../checkers/testing/histories.ts'
+import { parseHistoryLines } from '../../checkers/testing/histories.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { planCheckersWithNotes, planWorkload } from '../judge/plan-workload.ts'
 import { makeVerdictRecord } from '../judge/record.ts'
@@ -66,7 +66,7 @@ describe('--promise', () => {
 })
 
 test('a best-effort register is checked against the withoutLoss model of its claim', () => {
-  const history = lines(
+  const history = parseHistoryLines(
     '0 invoke write@0 1',
     '0 ok write@0 1',
     '0 invoke write@0 2',
@@ -86,7 +86,7 @@ test('a best-effort register is checked against the withoutLoss model of its cla
 test('a stored run notes the anomalies that its promise allows, and a hunt does not', () => {
   const transaction = (process: number, type: string) =>
     `${process} ${type} txn [["r",0,null],["r",1,null],["w",${process},1]]`
-  const history = lines(
+  const history = parseHistoryLines(
     ...['invoke', 'ok'].flatMap((type) => [0, 1].map((one) => transaction(one, type))),
     '2 invoke txn [["r",0,null],["r",1,null]]',
     '2 ok txn [["r",0,1],["r",1,1]]',
@@ -120,7 +120,7 @@ test.each(['set', 'register'])(
       f: 'observe',
       value: { kind: 'phase', phase: value },
     })
-    const operations = lines(
+    const operations = parseHistoryLines(
       `0 invoke ${f} 1`,
       `0 ok ${f} 1`,
       '1 invoke read',

@@ -3,8 +3,8 @@
 import { consistencyModels } from '../../checkers/shared/promises.ts'
 import type { Catalog } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
-import { readOwnOptions } from '../base/options.ts'
-import { suggestion } from '../base/suggestion.ts'
+import { readDeclaredOptions } from '../base/options.ts'
+import { formatDidYouMean } from '../base/suggestion.ts'
 import { canJudge, findJudgedPromise } from '../judge/promise.ts'
 import type { OptionTexts } from '../plugin/options.ts'
 import type { Protocol } from '../plugin/protocol.ts'
@@ -25,7 +25,7 @@ export const findClaim = (
   { client }: Workload,
   { options = {}, promise }: PromiseSettings,
 ): Claim<Promised> => {
-  const claim = system.claims(readOwnOptions(system, options))[client]
+  const claim = system.claims(readDeclaredOptions(system, options))[client]
   if (claim === undefined)
     throw new UsageError(
       `claims: the system has a client for the data type ${client}, but no claim: expected { ${client}: { model, says } }`,
@@ -33,7 +33,9 @@ export const findClaim = (
   if (promise === undefined) return claim
   const model = consistencyModels.find((one) => one === promise)
   if (model === undefined)
-    throw new UsageError(`--promise ${promise}: unknown${suggestion(promise, consistencyModels)}`)
+    throw new UsageError(
+      `--promise ${promise}: unknown${formatDidYouMean(promise, consistencyModels)}`,
+    )
   const { withoutLoss: _, ...rest } = claim
   return { ...(model === claim.model ? claim : rest), model, says: 'set with --promise' }
 }

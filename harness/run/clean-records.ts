@@ -3,7 +3,7 @@ import { constants, type FileHandle, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { PCAP_FILE } from '../../results/report/message-lines.ts'
-import { cleanBytes, cleanText, mapStrings } from '../base/foreign-text.ts'
+import { mapStrings, sanitizeBytes, sanitizeText } from '../base/foreign-text.ts'
 import type { EventLog } from '../base/recorder.ts'
 import { maskSecrets } from '../base/secrets.ts'
 
@@ -12,13 +12,13 @@ import { maskSecrets } from '../base/secrets.ts'
  * because stripping them could turn a wrong answer into the right one.
  */
 const cleanEvent = (event: HistoryEvent): HistoryEvent => {
-  const value = mapStrings(event.value, event.process === 'nemesis' ? cleanText : maskSecrets)
+  const value = mapStrings(event.value, event.process === 'nemesis' ? sanitizeText : maskSecrets)
   const cleaned = value === event.value ? event : { ...event, value }
-  return event.error === undefined ? cleaned : { ...cleaned, error: cleanText(event.error) }
+  return event.error === undefined ? cleaned : { ...cleaned, error: sanitizeText(event.error) }
 }
 
 /** Wraps an event log so that events are cleaned before they are stored. Checkers and reports then never see secrets. */
-export const withCleanEvents = (log: EventLog): EventLog => ({
+export const withSanitizedEvents = (log: EventLog): EventLog => ({
   append: (event) => log.append(cleanEvent(event)),
   flush: () => log.flush(),
   close: () => log.close(),
@@ -29,7 +29,7 @@ const CHUNK_BYTES = 2 ** 20
 const OVERLAP_BYTES = 2 ** 16
 
 /** Cleans the logs in a folder. A log that cannot be cleaned is removed. @throws the first such error */
-export const cleanLogs = async (folder: string): Promise<void> => {
+export const sanitizeLogs = async (folder: string): Promise<void> => {
   const failures: unknown[] = []
   for (const entry of await readdir(folder, { withFileTypes: true })) {
     // A capture of packets is binary, and was masked when it was written.
@@ -59,7 +59,7 @@ const cleanInPlace = async (file: FileHandle): Promise<void> => {
     const { bytesRead } = await file.read(chunk, 0, CHUNK_BYTES, read)
     read += bytesRead
     isEnd = bytesRead === 0
-    const text = cleanBytes(held + chunk.toString('latin1', 0, bytesRead))
+    const text = sanitizeBytes(held + chunk.toString('latin1', 0, bytesRead))
     const done = isEnd ? text : text.slice(0, -OVERLAP_BYTES)
     held = text.slice(done.length)
     // Write only if something has changed. Every change shortens the text, so comparing lengths is enough.

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import type { Call } from '../../checkers/core/history/history.ts'
 import type { RunRecord } from '../../results/run.ts'
-import { placeClient } from '../../results/run-parameters.ts'
+import { chooseClientNode } from '../../results/run-parameters.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
 import { type Clock, seconds, sleep } from '../base/clock.ts'
 import { random } from '../base/random.ts'
@@ -88,7 +88,7 @@ const createGate = (context: ClientsContext): Gate | undefined => {
     idleUntil: (thread, now) => {
       // The final phase goes on with this generator, and needs all clients.
       if (signal.aborted) return 0
-      const node = serving[placeClient(thread, run.placement, serving.length)]!
+      const node = serving[chooseClientNode(thread, run.placement, serving.length)]!
       return Math.max(injector.idleUntil.get(node.name) ?? 0, bursts?.findOpening(thread, now) ?? 0)
     },
     noteCall: (time) => bursts?.noteCall(time),

@@ -3,16 +3,16 @@
  * it.
  */
 
-import type { ContactMonitor, Outage } from '../backends/cluster.ts'
+import type { ConnectionMonitor, Outage } from '../backends/cluster.ts'
 import { type Clock, milliseconds, sleep } from '../base/clock.ts'
 
 /** How long the run gets to stop by itself after losing contact, ms. Requests to a hung Docker engine never return. */
 const STOP_MS = 3000
 
-export class ContactWatch {
+export class ConnectionLossGuard {
   private readonly loss = new AbortController()
   private readonly ended = new AbortController()
-  private contact: ContactMonitor | undefined
+  private contact: ConnectionMonitor | undefined
   readonly lost: AbortSignal = this.loss.signal
 
   constructor(
@@ -20,7 +20,7 @@ export class ContactWatch {
     private readonly onOutage: (outage: Outage) => void,
   ) {}
 
-  begin(contact: ContactMonitor | undefined): void {
+  begin(contact: ConnectionMonitor | undefined): void {
     if (contact === undefined) return
     this.contact = contact
     const { signal } = this.ended

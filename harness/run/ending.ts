@@ -13,13 +13,13 @@ import type { Recorder } from '../base/recorder.ts'
 import type { Generator } from '../plugin/generator.ts'
 import type { Plan } from '../plugin/workload.ts'
 import type { AnswerTracker } from './answers.ts'
-import { addLoadOfNodes, measureHostLoad } from './host-load.ts'
+import { addDockerHostLoad, measureHostLoad } from './host-load.ts'
 import type { Interpreter } from './interpreter.ts'
 import { type ProbeRequest, probe } from './probe.ts'
 import type { StallDetector } from './stall.ts'
-import type { Suspects } from './suspects.ts'
+import type { UnresponsiveTracker } from './suspects.ts'
 
-export interface EndingContext {
+export interface FinalPhaseContext {
   readonly run: RunRecord
   readonly plan: Plan
   readonly cluster: RunningCluster
@@ -31,7 +31,7 @@ export interface EndingContext {
    * Tracks nodes and operation types that may be dead. Undefined if the system promises progress: the progress checker
    * covers that.
    */
-  readonly suspects: Suspects | undefined
+  readonly suspects: UnresponsiveTracker | undefined
   /** The operations without side effects. */
   readonly safe: ReadonlySet<string>
   /** The time that the system has to recover, ms. */
@@ -63,12 +63,12 @@ const SHORT_PROBE_MS = 1000
 export const chooseRecoveryTimeoutMs = (run: RunRecord, readyMs: number): number =>
   run.recoveryTimeoutMs ?? (run.progress ? 3 * run.progress.withinMs : readyMs)
 
-export class RunEnding {
+export class FinalPhase {
   /** When the system was ready after the last heal; ns. */
   private readyAt = 0
   private stalled = new AbortController().signal
 
-  constructor(private readonly context: EndingContext) {}
+  constructor(private readonly context: FinalPhaseContext) {}
 
   /**
    * Heals all faults, waits for recovery and does the final reads.
@@ -91,7 +91,7 @@ export class RunEnding {
     } finally {
       const load = stopMeasuring?.()
       if (load !== undefined && !serves)
-        recorder.recordObservation(signal.aborted ? load : await addLoadOfNodes(load, cluster))
+        recorder.recordObservation(signal.aborted ? load : await addDockerHostLoad(load, cluster))
     }
   }
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { HopelessOperations } from './hopeless.ts'
+import { AlwaysFailingDetector } from './hopeless.ts'
 
 /** Ends a call every 50 ms for 20 s. Returns when the run would have ended, s. */
 const findEndS = (complete: (nth: number) => Partial<HistoryEvent>): number | undefined => {
-  const hopeless = new HopelessOperations()
+  const hopeless = new AlwaysFailingDetector()
   for (let nth = 0; nth < 400; nth++) {
     const event = { index: nth, process: 0, f: 'order', type: 'fail', value: null, time: nth * 5e7 }
     if (hopeless.handleEvent({ ...event, ...complete(nth) } as HistoryEvent)) return nth / 20

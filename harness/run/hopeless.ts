@@ -7,7 +7,7 @@ import { BrokenClient } from '../base/errors.ts'
 /** An application may refuse an action until another one has created its data, so a few refusals say nothing. */
 const LIMIT = { calls: 60, ns: seconds(5) }
 
-export class HopelessOperations {
+export class AlwaysFailingDetector {
   private readonly succeeded = new Set<string>()
   private readonly refusals = new Map<string, { readonly since: number; count: number }>()
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Scheduler } from '../backends/shared/simulated/scheduler.ts'
 import { monotonicMs, realClock } from '../base/clock.ts'
-import { addLoadOfNodes, measureHostLoad } from './host-load.ts'
+import { addDockerHostLoad, measureHostLoad } from './host-load.ts'
 
 test('timers that fire on time show no starvation', async () => {
   const clock = new Scheduler()
@@ -24,6 +24,6 @@ test.each([
   'the highest known load is reported if the Docker host gives %s',
   async (_, readLoad, loadPerCore) => {
     const own = { kind: 'host', lateShare: 0, loadPerCore: 2 } as const
-    expect(await addLoadOfNodes(own, { readLoad })).toEqual({ ...own, loadPerCore })
+    expect(await addDockerHostLoad(own, { readLoad })).toEqual({ ...own, loadPerCore })
   },
 )

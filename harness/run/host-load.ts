@@ -39,7 +39,7 @@ export const measureHostLoad = (clock: Clock): (() => HostLoad) => {
  * Adds the load of the Docker host to a measurement. That may be another machine, which can be overloaded while this one is
  * idle.
  */
-export const addLoadOfNodes = async (
+export const addDockerHostLoad = async (
   own: HostLoad,
   cluster: Pick<RunningCluster, 'readLoad'>,
 ): Promise<HostLoad> => {

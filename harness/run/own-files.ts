@@ -1,6 +1,6 @@
 /** Handles parameters that give a user's file in place of the name of a workload, a fault or a template. */
 import { resolve } from 'node:path'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { splitAtColons } from '../../results/platform.ts'
 import type { SystemSpec } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
@@ -38,13 +38,13 @@ export const mapFiles = <P extends Naming>(
     looksLikeFile(one) ? change(one, 'faults') : [one],
   )
   const [name, rest] = splitTemplate(parameters.template ?? '')
-  if (!looksLikeFile(name)) return { ...parameters, ...defined({ faults }) }
+  if (!looksLikeFile(name)) return { ...parameters, ...omitUndefined({ faults }) }
   const [first, ...others] = change(name, 'templates')
   if (others.length > 0)
     throw new UsageError(
       `--template ${name}: exports ${[first, ...others].join(', ')}: name one, and add --plug-in ${name}`,
     )
-  return { ...parameters, ...defined({ faults }), template: first + rest }
+  return { ...parameters, ...omitUndefined({ faults }), template: first + rest }
 }
 
 /** Replaces the file paths in `faults` and `template` by the names that the files export. @throws UsageError */

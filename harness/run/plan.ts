@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { cpus, release } from 'node:os'
 import { backendTraits, testsProgram } from '../../results/backends.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { parameterValues } from '../../results/parameter-values.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
@@ -24,7 +24,7 @@ import { UsageError } from '../base/errors.ts'
 import { completeOptions, mergeOptions } from '../base/options.ts'
 import { random } from '../base/random.ts'
 import { version } from '../base/version.ts'
-import { chooseOwnCheckers } from '../judge/own-checkers.ts'
+import { chooseUserCheckers } from '../judge/own-checkers.ts'
 import type { System } from '../plugin/system.ts'
 import type { Topology } from '../plugin/topology.ts'
 import { checkCalls } from './call-shapes.ts'
@@ -68,7 +68,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
   )
   const workload = requirePlugIn('workload', catalog.workloads, workloadName)
   requireWorkload({ system: request.system, workload: workloadName }, system, catalog, request)
-  const nodes = chooseSize(request, system)
+  const nodes = chooseNodeCount(request, system)
   if (
     workload.needsPlan === true &&
     request.planFile === undefined &&
@@ -92,11 +92,11 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     checkCalls(request.planFile ?? 'the plan', schedule.calls ?? [], workload.client)
   const faults = [...new Set(schedule.episodes.map(({ fault }) => fault))]
   const { progressMs, hasConsumerGroups: _, ...claim } = findClaim(system, workload, request)
-  const files = defined({ userSystem, workloadFile: workload.file, plugIns })
-  const checkers = chooseOwnCheckers({ ...request, ...files }, workload, catalog)
+  const files = omitUndefined({ userSystem, workloadFile: workload.file, plugIns })
+  const checkers = chooseUserCheckers({ ...request, ...files }, workload, catalog)
   return {
     version: 1,
-    ...stamp({ system: request.system, workload: workloadName, seed: request.seed }),
+    ...assignRunId({ system: request.system, workload: workloadName, seed: request.seed }),
     command: formatTestCommand({
       ...withoutObviousBackend(request, system),
       workload: workload.file ?? workloadName,
@@ -119,7 +119,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     workload: workloadName,
     faults,
     schedule,
-    ...defined({ title: findTitle(request, schedule) }),
+    ...omitUndefined({ title: findTitle(request, schedule) }),
     nodes,
     members: [...members, ...servingHelpers].map((member) => ({ ...member })),
     claim,
@@ -138,7 +138,7 @@ const findTitle = ({ title }: RunRequest, schedule: Schedule): RunRecord['title'
  * Returns the requested or default number of nodes. `place` prefixes the error message.
  * @throws UsageError if the system does not allow that size
  */
-export const chooseSize = (
+export const chooseNodeCount = (
   request: Pick<RunRequest, 'system' | 'nodes'>,
   { sizes }: System,
   place = '--nodes',
@@ -213,7 +213,7 @@ const makeSchedule = (
 }
 
 /** Gives a run its start time, and a readable id that is unique on this host and sorts by time. */
-export const stamp = ({
+export const assignRunId = ({
   system,
   workload,
   seed,

@@ -6,14 +6,14 @@
 import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
 import { MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
 import type { LivenessProbe } from '../../checkers/shared/fault-events.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { milliseconds, seconds } from '../base/clock.ts'
 import type { NewEvent } from '../base/recorder.ts'
 import type { Generator } from '../plugin/generator.ts'
 import { isAnswered } from './answers.ts'
 import { stagger, stream } from './generators/index.ts'
 import type { Interpreter } from './interpreter.ts'
-import type { Suspects } from './suspects.ts'
+import type { UnresponsiveTracker } from './suspects.ts'
 
 export interface ProbeRequest {
   readonly interpreter: Interpreter<Call>
@@ -24,7 +24,7 @@ export interface ProbeRequest {
   /** The operations without side effects. */
   readonly safe: ReadonlySet<string>
   /** The probe also waits until these nodes and operation types have recovered. */
-  readonly suspects?: Suspects | undefined
+  readonly suspects?: UnresponsiveTracker | undefined
   /** When to give up; ns. The probe makes a few attempts in any case. */
   readonly deadline: number
   readonly signal: AbortSignal
@@ -141,7 +141,7 @@ class Tally {
       lacksWrite: this.request.goal === 'write' && !this.hasWritten,
       ...(nodes.length > 0 && { silentNodes: nodes }),
       ...(kinds.length > 0 && { failedKinds: kinds }),
-      ...defined({ error: hasFailed ? this.error : undefined }),
+      ...omitUndefined({ error: hasFailed ? this.error : undefined }),
     }
   }
 }

@@ -6,12 +6,12 @@
 import { randomInt } from 'node:crypto'
 import { describeDefault } from '../../checkers/core/options.ts'
 import type { BackendName } from '../../results/backends.ts'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { type FindingPlan, findingPlan, findingSpec } from '../../results/finding.ts'
 import type { FileRules } from '../../results/regular-file.ts'
 import type { RunSpec } from '../../results/run.ts'
 import { MAX_SEED, type RunParameters } from '../../results/run-parameters.ts'
-import type { Demand, Target } from '../backends/backend.ts'
+import type { RunRequirements, Target } from '../backends/backend.ts'
 import { backends } from '../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
@@ -65,7 +65,7 @@ export const makeRequest = (input: RequestInput): RunRequest => {
   if (finding !== undefined) {
     // The system and the files of plug-ins always come from the user.
     const { image, workload, schedule } = finding
-    const code = listExternalCode(defined({ image, workload, schedule }))
+    const code = listExternalCode(omitUndefined({ image, workload, schedule }))
     requireTrust(planFile!, [...code, ...listTextOptions(finding, catalog, options)], parameters)
   }
   return {
@@ -78,14 +78,17 @@ export const makeRequest = (input: RequestInput): RunRequest => {
     ...spec,
     backend,
     options: { ...(finding && selectKnownOptions(finding, catalog)), ...options },
-    ...defined({ planFile }),
+    ...omitUndefined({ planFile }),
   }
 }
 
 /** What the user's parameters demand of a backend, before the run is planned. */
-export const listDemands = (target: Target, parameters: Partial<RunParameters>): Demand => {
+export const deriveRunRequirements = (
+  target: Target,
+  parameters: Partial<RunParameters>,
+): RunRequirements => {
   const { faults, nodes } = resolveFileNames(parameters, target.catalog)
-  return { target, ...defined({ faults: faults?.map(toFaultName), nodes }) }
+  return { target, ...omitUndefined({ faults: faults?.map(toFaultName), nodes }) }
 }
 
 /**
@@ -96,7 +99,7 @@ export const findScheduleSource = (
   plan: string | undefined,
   { template, faults }: Partial<RunParameters>,
 ): string | undefined => {
-  const [one, other] = Object.keys(defined({ plan, template, faults }))
+  const [one, other] = Object.keys(omitUndefined({ plan, template, faults }))
   if (other === undefined) return one
   throw new UsageError(`${one} and ${other} cannot be combined: choose one`)
 }

@@ -4,7 +4,7 @@
  */
 import type { RunSpec } from '../../results/run.ts'
 import type { Catalog } from '../base/catalog.ts'
-import { hideSecrets, referToSecret, revealSecrets } from '../base/secret-references.ts'
+import { hideSecrets, revealSecrets, toSecretReference } from '../base/secret-references.ts'
 import { isSecretName } from '../base/secrets.ts'
 
 type WithOptions = Pick<RunSpec, 'system' | 'userSystem' | 'options'> & {
@@ -41,7 +41,9 @@ const mapTextOptions = <T extends WithOptions>(
 
 /** Replaces the secrets in the options by references, for storage. */
 export const hideOptions = <T extends WithOptions>(run: T, catalog: Catalog): T =>
-  mapTextOptions(run, catalog, (text, isSecret) => (isSecret ? referToSecret : hideSecrets)(text))
+  mapTextOptions(run, catalog, (text, isSecret) =>
+    (isSecret ? toSecretReference : hideSecrets)(text),
+  )
 
 /** Replaces the references in the options by their secrets, for execution. @throws UsageError if a variable is not set */
 export const revealOptions = <T extends WithOptions>(run: T, catalog: Catalog): T =>

@@ -6,7 +6,7 @@ import { listServingNodes, type RunningCluster } from '../backends/cluster.ts'
 import { listRequiredAbilities } from '../backends/needs.ts'
 import { hasTemplate } from '../backends/shared/assertions/sdk-records.ts'
 import { EnvironmentError, messageOf, UsageError } from '../base/errors.ts'
-import { readOwnOptions } from '../base/options.ts'
+import { readDeclaredOptions } from '../base/options.ts'
 import { random } from '../base/random.ts'
 import type { Recorder } from '../base/recorder.ts'
 import type { Setup } from '../plugin/client.ts'
@@ -23,7 +23,7 @@ export const describeClientContext = (
   setup: Setup | undefined,
 ) => ({
   cluster,
-  options: readOwnOptions(system, run.options),
+  options: readDeclaredOptions(system, run.options),
   timeoutMs: run.operationTimeoutMs,
   ...(setup && { setup: setup.state }),
 })
@@ -80,7 +80,7 @@ export const toClusterRequest = (
   systemName: run.system,
   system,
   nodes: run.nodes,
-  options: readOwnOptions(system, run.options),
+  options: readDeclaredOptions(system, run.options),
   needs: listRequiredAbilities(run.schedule, faults),
   hasAssertions: run.assertions === 'on',
   progress: printLine,

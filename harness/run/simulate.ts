@@ -11,10 +11,10 @@ import { simulatedEnvironment } from '../backends/sim/sim.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import type { EventLog } from '../base/recorder.ts'
 import { type CheckLimits, DEFAULT_CHECK_LIMITS, startLimits } from '../judge/limits.ts'
-import { withOwnCheckers } from '../judge/own-checkers.ts'
+import { withUserCheckers } from '../judge/own-checkers.ts'
 import { planWorkload } from '../judge/plan-workload.ts'
 import { judgeHistory, withReasons } from '../judge/record.ts'
-import { Situations } from '../judge/situations.ts'
+import { SituationCoverage } from '../judge/situations.ts'
 import { revealOptions } from './secret-options.ts'
 import { TestRun } from './test-run.ts'
 
@@ -50,7 +50,7 @@ export const runInMemory = async (
   catalog: Catalog,
   limits: CheckLimits = DEFAULT_CHECK_LIMITS,
 ): Promise<SimulatedRun> => {
-  const situations = new Situations()
+  const situations = new SituationCoverage()
   const environment = simulatedEnvironment(run, ({ body }) => situations.recordMessage(body.type))
   const { assertions } = environment
   if (assertions) assertions.onReached = (message) => situations.recordAssertion(message)
@@ -73,7 +73,7 @@ export const runInMemory = async (
   testRun.close()
   const history = History.from(log.events)
   const workload = requirePlugIn('workload', catalog.workloads, run.workload)
-  const { checkers } = planWorkload(run, withOwnCheckers(workload, run, catalog))
+  const { checkers } = planWorkload(run, withUserCheckers(workload, run, catalog))
   return {
     run,
     history,

@@ -1,6 +1,6 @@
 /** Detects during a run that the system has violated its progress promise, so that the final reads stop waiting for it. */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { isPlannedDeath, MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
+import { isPlannedHolderCrash, MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { milliseconds } from '../base/clock.ts'
 import { isAnswered } from './answers.ts'
@@ -17,7 +17,7 @@ export class StallDetector {
   handleEvent(event: HistoryEvent): void {
     const { process, type, f, time } = event
     const { progress, concurrency } = this.run
-    this.isOver ||= f === 'release' && isPlannedDeath(event.value)
+    this.isOver ||= f === 'release' && isPlannedHolderCrash(event.value)
     if (progress === undefined || this.isOver || (process === 'nemesis' && f === 'observe')) return
     if (process === 'nemesis' || isAnswered(event)) {
       this.since = undefined

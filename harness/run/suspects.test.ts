@@ -1,13 +1,13 @@
 /** Which nodes the end of a run must see alive again. */
 import { expect, test } from 'vitest'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { Suspects } from './suspects.ts'
+import { UnresponsiveTracker } from './suspects.ts'
 
 type Outcome = readonly [type: string, f: string, seconds: number]
 
 /** Whether a node is suspected after these operations, if clients wait for 5 s. */
 const isSuspected = (outcomes: readonly Outcome[]): boolean => {
-  const suspects = new Suspects(5e9, new Set(['read']))
+  const suspects = new UnresponsiveTracker(5e9, new Set(['read']))
   for (const [type, f, seconds] of outcomes) {
     const call = { process: 0, node: 'n1', f }
     const end = { ...call, type, time: seconds * 1e9, ...(type !== 'ok' && { error: 'sorry' }) }

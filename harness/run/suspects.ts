@@ -9,7 +9,7 @@ import { isAnswered } from './answers.ts'
 /** A node that takes this long for an error has waited for something, ns. */
 const WAITED_NS = 5e8
 
-export class Suspects {
+export class UnresponsiveTracker {
   readonly nodes = new Set<string>()
   readonly kinds = new Set<string>()
   private readonly answeredKinds = new Set<string>()

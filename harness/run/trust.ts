@@ -17,7 +17,7 @@ import { quote } from '../../results/command-line.ts'
 import type { RunSpec, SystemSpec } from '../../results/run.ts'
 import { formatSystem } from '../../results/user-system.ts'
 import type { Catalog } from '../base/catalog.ts'
-import { catchMessages, UsageError } from '../base/errors.ts'
+import { collectErrorMessages, UsageError } from '../base/errors.ts'
 import { looksLikeFile } from '../judge/user-file.ts'
 import type { WorkloadName } from '../plugin/names.ts'
 
@@ -144,7 +144,7 @@ const variablesOf = ({ system = '', userSystem = system, variables }: CodeSpec) 
 })
 
 /** Remembers the code of runs that the user has asked for. Without a writable home, the user must name it again. */
-export const rememberCode = (specs: readonly CodeSpec[]): void => {
+export const markCodeTrusted = (specs: readonly CodeSpec[]): void => {
   const all = specs.flatMap((spec) => {
     const { userSystem, workloadFile, plugIns, options = {}, variables } = spec
     const hasOwnPlugIn = (userSystem ?? workloadFile ?? plugIns) !== undefined
@@ -155,7 +155,7 @@ export const rememberCode = (specs: readonly CodeSpec[]): void => {
     ]
   })
   for (const marker of new Set(all.map(consentFilePath)))
-    catchMessages(() => {
+    collectErrorMessages(() => {
       mkdirSync(memoryFolder(), { recursive: true, mode: 0o700 })
       writeFileSync(marker, '')
     })

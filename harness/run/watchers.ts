@@ -2,7 +2,7 @@
 
 import type { RunRecord } from '../../results/run.ts'
 import type { RunningCluster } from '../backends/cluster.ts'
-import { listRequiredAbilities, waitsFor } from '../backends/needs.ts'
+import { hasTriggerOfKind, listRequiredAbilities } from '../backends/needs.ts'
 import { type Clock, milliseconds, seconds, sleep } from '../base/clock.ts'
 import { succeeds } from '../base/promises.ts'
 import type { Recorder } from '../base/recorder.ts'
@@ -35,16 +35,17 @@ export interface WatchContext {
 }
 
 /** Passes the nodes' output and messages to the triggers that wait for them. @returns a function that stops it */
-export const followNodes = async (
+export const feedNodeTriggers = async (
   { logs, messageEvents }: Cluster,
   schedule: RunRecord['schedule'],
   triggers: Triggers,
 ): Promise<() => void> => {
   const stops: (() => void)[] = []
   // A backend that lacks one of these capabilities has refused the schedule.
-  if (waitsFor(schedule, 'send', 'receive'))
+  if (hasTriggerOfKind(schedule, 'send', 'receive'))
     stops.push(messageEvents!.follow((event) => triggers.handleMessage(event)))
-  if (waitsFor(schedule, 'log')) stops.push(await logs!.follow((line) => triggers.handleLine(line)))
+  if (hasTriggerOfKind(schedule, 'log'))
+    stops.push(await logs!.follow((line) => triggers.handleLine(line)))
   return () => {
     for (const stop of stops) stop()
   }

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import type { Evidence } from '../../checkers/shared/fault-events.ts'
 import { findNode } from '../backends/cluster.ts'
 import { EnvironmentError, UsageError } from '../base/errors.ts'
-import { cleanText } from '../base/foreign-text.ts'
+import { sanitizeText } from '../base/foreign-text.ts'
 import { isNotStarted, killTree, processGroupOptions } from '../base/platform.ts'
 import { withTempFolder } from '../base/temp-folder.ts'
 import type { Cluster } from '../plugin/cluster.ts'
@@ -151,6 +151,6 @@ const runCommand = (template: string, cluster: Cluster, node: string) =>
     const exitCode: number | undefined = isLate ? undefined : (code ?? undefined)
     const ending =
       exitCode === undefined ? 'did not end by itself' : `ended with exit code ${exitCode}`
-    const text = cleanText(readFileSync(path, 'utf8')).trim().slice(-200)
+    const text = sanitizeText(readFileSync(path, 'utf8')).trim().slice(-200)
     return { exitCode, summary: `"${command}" ${ending}${text === '' ? '' : `: ${text}`}` }
   })

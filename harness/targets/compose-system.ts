@@ -4,7 +4,7 @@
  */
 
 import { extname, join } from 'node:path'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import type { Catalog } from '../base/catalog.ts'
 import type { NetworkPlan, NodeSpec } from '../plugin/container.ts'
 import type { Member, Peer } from '../plugin/members.ts'
@@ -92,7 +92,7 @@ export const createComposeSystem = (
   const probes = file.manifests && listProbes(file.manifests.containers, services)
   const data = {
     client: asked.client,
-    ...defined({ askLeader, directory, probes }),
+    ...omitUndefined({ askLeader, directory, probes }),
     services,
     canLead,
   }
@@ -116,7 +116,7 @@ const describeDirectory = (file: ComposeProject, specs: ReadonlyMap<string, Node
   [...specs].map(([name, { settings }]) => ({
     name,
     aliases: settings?.aliases ?? [],
-    ...defined({ port: listTcpPorts(file, name)[0] }),
+    ...omitUndefined({ port: listTcpPorts(file, name)[0] }),
   }))
 
 /**

@@ -3,14 +3,14 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../base/errors.ts'
 import { ComposeProject } from './compose/read.ts'
-import { findFrontService, listByRole } from './compose/roles.ts'
+import { findEntryService, listByRole } from './compose/roles.ts'
 import { listTcpPorts } from './compose/spec.ts'
 
 /** The names that docker compose looks for, in its order. */
 const COMPOSE_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml']
 const TEST_FILE = 'app.schism.js'
 
-export interface FirstTest {
+export interface ScaffoldedTest {
   readonly file: string
   readonly applications: readonly string[]
   readonly databases: readonly string[]
@@ -28,7 +28,7 @@ const formatList = (names: readonly string[]): string =>
 
 const formatTest = (
   files: readonly string[],
-  { applications, databases }: Omit<FirstTest, 'file'>,
+  { applications, databases }: Omit<ScaffoldedTest, 'file'>,
   front: { readonly service: string; readonly port: number },
 ): string => `// A test of this project. Run it with "npx schism test". The guide: node_modules/schism/docs/guides/applications.md
 import { conserved, defineTest, eventually, exactlyOnce, idempotent } from 'schism/test'
@@ -66,7 +66,7 @@ export default defineTest({
 `
 
 /** @throws UsageError if the test exists, or the compose file has no application to call; nothing is written then */
-export const writeFirstTest = (folder: string, files: readonly string[]): FirstTest => {
+export const scaffoldTest = (folder: string, files: readonly string[]): ScaffoldedTest => {
   if (existsSync(join(folder, TEST_FILE)))
     throw new UsageError(`already in this folder: ${TEST_FILE}; nothing was written`)
   const project = new ComposeProject(
@@ -75,7 +75,7 @@ export const writeFirstTest = (folder: string, files: readonly string[]): FirstT
   )
   const applications = listByRole(project, 'application')
   const databases = listByRole(project, 'database')
-  const service = findFrontService(project)
+  const service = findEntryService(project)
   if (service === undefined || !applications.includes(service))
     throw new UsageError(
       `${files[0]}: found ${project.names.join(', ')}; expected an application with "ports" or "expose". ` +

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
-import { inheritedNames, oddEdits, withEdits } from '../../checkers/testing/odd-values.ts'
+import { edgeCaseEdits, inheritedNames, withEdits } from '../../checkers/testing/odd-values.ts'
 import { assertWithCoverage, propertyRuns } from '../../checkers/testing/runs.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
@@ -93,7 +93,7 @@ test('a randomly mutated project either loads or is rejected with an error that 
   expect(describeProject(plain)).toContain('"argv":["serve","--port","1"]')
   let accepted = 0
   assertWithCoverage(
-    fc.property(oddEdits(oddTexts), fc.nat(2), (edits, order) => {
+    fc.property(edgeCaseEdits(oddTexts), fc.nat(2), (edits, order) => {
       const odd = JSON.stringify(withEdits(project, edits)).replaceAll(
         '"BIG_NUMBER"',
         '9'.repeat(30),

@@ -11,8 +11,8 @@ import { readInterpreter } from '../backends/shared/maelstrom/interpreter.ts'
 import { programOptions } from '../backends/shared/maelstrom/options.ts'
 import { serviceNames } from '../backends/shared/maelstrom/services.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
-import { catchMessages, UsageError } from '../base/errors.ts'
-import { readOwnOptions } from '../base/options.ts'
+import { collectErrorMessages, UsageError } from '../base/errors.ts'
+import { readDeclaredOptions } from '../base/options.ts'
 import { findOnPath, findProgramFile, findPython, isExecutable, isFile } from '../base/platform.ts'
 import type { System } from '../plugin/system.ts'
 import { containerlessSystemFields } from './containerless.ts'
@@ -68,7 +68,7 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
   })
   const program: NonNullable<Target['program']> = ({ seed, members, options }) => {
     const names = members.map(({ name }) => name)
-    const setUp = workload.setUp?.(names, readOwnOptions(workload, options)) ?? []
+    const setUp = workload.setUp?.(names, readDeclaredOptions(workload, options)) ?? []
     return { argv, seed, setUp, answerFields: workload.answerFields }
   }
   // Virtual time can inject every fault that real time can.
@@ -121,7 +121,7 @@ const findNamedInterpreter = (words: readonly string[]): readonly string[] | und
 const findCommand = (program: string): readonly string[] => {
   const wrong = (why: string) => new UsageError(`--program ${program}: ${why}`)
   const isWhole = findProgramFile(program) !== undefined
-  const [unsplit] = isWhole ? [] : catchMessages(() => splitCommand(program))
+  const [unsplit] = isWhole ? [] : collectErrorMessages(() => splitCommand(program))
   if (unsplit !== undefined) throw wrong(unsplit)
   const [first = '', ...rest] = isWhole ? [program] : splitCommand(program)
   const file = findProgramFile(first)

@@ -4,7 +4,7 @@
 
 import { existsSync, statSync } from 'node:fs'
 import { basename, extname, isAbsolute, join, resolve } from 'node:path'
-import { defined } from '../../results/defined.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import type { SystemSpec } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import { type ComposeSystem, mapPaths, type UserSystem } from '../../results/user-system.ts'
@@ -20,8 +20,8 @@ import {
 import { kindOfDefinition } from '../base/define.ts'
 import { UsageError } from '../base/errors.ts'
 import { hideVariables, revealVariables } from '../base/secret-references.ts'
-import type { OwnFiles } from '../judge/input.ts'
-import { addDefinitions, isTest, withOwnPlugIns } from '../judge/own-plug-ins.ts'
+import type { UserPlugInFiles } from '../judge/input.ts'
+import { addDefinitions, isTest, withUserPlugIns } from '../judge/own-plug-ins.ts'
 import { checkDefinition, findPackage, importFile, looksLikeFile } from '../judge/user-file.ts'
 import type { System } from '../plugin/system.ts'
 import type { Test } from '../plugin/test.ts'
@@ -29,7 +29,7 @@ import { createHostsSystem } from './hosts-system.ts'
 import { withNamedPlugIn } from './named-plug-in.ts'
 import { createProgramSystem } from './program-system.ts'
 import { hideSystemSecrets, revealSystemSecrets } from './secrets.ts'
-import { describeTestServices, TEST_CLIENT, USUAL_TEST_PARAMETERS } from './test-file.ts'
+import { DEFAULT_TEST_PARAMETERS, describeTestServices, TEST_CLIENT } from './test-file.ts'
 
 export interface ResolvedSystem extends Target {
   /** Defaults for the parameters of a run, given those that the user has set. */
@@ -54,7 +54,7 @@ export const loadSystem = async (spec: SystemSpec): Promise<ResolvedSystem> => {
   })
 }
 
-interface ResolveContext extends OwnFiles {
+interface ResolveContext extends UserPlugInFiles {
   readonly catalog: Catalog
   /** Relative paths are resolved against this folder. */
   readonly folder: string
@@ -66,7 +66,7 @@ export const resolveSystem = async (
   asked: UserSystem,
   surroundings: ResolveContext,
 ): Promise<ResolvedSystem> => {
-  const catalog = await withOwnPlugIns(surroundings.catalog, surroundings)
+  const catalog = await withUserPlugIns(surroundings.catalog, surroundings)
   const found = await findSystem(asked, { ...surroundings, catalog })
   const { plugIns = [] } = surroundings
   return plugIns.length === 0 ? found : { ...found, spec: { ...found.spec, plugIns: [...plugIns] } }
@@ -153,7 +153,7 @@ const findComposeSystem = async (
       const { rate, operationTimeoutMs } = defaults(given)
       return { rate, operationTimeoutMs }
     })
-  return { ...added, spec, source, remarks, ...defined({ defaults, parameters }) }
+  return { ...added, spec, source, remarks, ...omitUndefined({ defaults, parameters }) }
 }
 
 const findTestSystem = async (
@@ -168,7 +168,7 @@ const findTestSystem = async (
   return {
     ...found,
     source: { ...found.source, test: resolve(file) },
-    defaults: () => ({ ...USUAL_TEST_PARAMETERS, ...test.parameters }),
+    defaults: () => ({ ...DEFAULT_TEST_PARAMETERS, ...test.parameters }),
     parameters: () => test.parameters,
   }
 }

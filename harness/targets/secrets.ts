@@ -1,7 +1,7 @@
 /** Takes the secrets out of the description of a user's system, and puts them back before it is used. */
 import type { UserSystem } from '../../results/user-system.ts'
 import type { Catalog } from '../base/catalog.ts'
-import { hideSecrets, referToSecret, revealSecrets } from '../base/secret-references.ts'
+import { hideSecrets, revealSecrets, toSecretReference } from '../base/secret-references.ts'
 
 const commandLists = ['faultCommand', 'healCommand', 'evidenceCommand'] as const
 
@@ -24,7 +24,7 @@ const mapSecretTexts = (
 /** Replaces secrets with references, so that the system can be stored with a run. */
 export const hideSystemSecrets = (system: UserSystem, { protocols }: Catalog): UserSystem =>
   mapSecretTexts(system, (text, client = '') =>
-    protocols.get(client)?.argument?.isSecret ? referToSecret(text) : hideSecrets(text),
+    protocols.get(client)?.argument?.isSecret ? toSecretReference(text) : hideSecrets(text),
   )
 
 /** Replaces references to secrets with their values from the environment. @throws UsageError if a variable is not set */

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import { type ComposeSystem, mapPaths } from '../../results/user-system.ts'
-import { catchMessages, UsageError } from '../base/errors.ts'
+import { collectErrorMessages, UsageError } from '../base/errors.ts'
 import type { Test } from '../plugin/test.ts'
 
 /** Test runners would take a file named `*.test.ts` for their own. */
@@ -13,7 +13,7 @@ const TEST_FILE = /\.schism\.[cm]?[jt]s$/
 export const TEST_CLIENT = 'test'
 
 /** An application answers far fewer requests than a database. */
-export const USUAL_TEST_PARAMETERS = {
+export const DEFAULT_TEST_PARAMETERS = {
   timeLimitS: 30,
   rate: 50,
   faults: ['partition', 'slow', 'pause', 'kill'],
@@ -32,7 +32,7 @@ export const findTestFile = (): string | undefined => {
 /** Returns the end of an error message that names a file which is nearly a test file of the working folder, if there is one. */
 export const suggestTestFile = (): string => {
   const list = (folder: string) =>
-    catchMessages(() => readdirSync(folder)).length > 0 ? [] : readdirSync(folder)
+    collectErrorMessages(() => readdirSync(folder)).length > 0 ? [] : readdirSync(folder)
   const near = ['.', '..'].flatMap((folder) =>
     list(folder)
       .filter((name) => /\.schism\..*[jt]s$/.test(name))

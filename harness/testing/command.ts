@@ -3,7 +3,7 @@ import { Console } from 'node:console'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import chalk from 'chalk'
-import { oneAtATime } from '../base/promises.ts'
+import { createSerialQueue } from '../base/promises.ts'
 
 const built = pathToFileURL(
   join(import.meta.dirname, '../../dist/packed/harness/cli/command-line.js'),
@@ -24,7 +24,7 @@ export interface CommandOptions {
 }
 
 /** Commands run one at a time, because the working directory and the environment are global to the process. */
-const inTurn = oneAtATime()
+const inTurn = createSerialQueue()
 
 /** Returns a function that runs `schism` in `cwd`. By default, Docker is unreachable. */
 export const commandIn =

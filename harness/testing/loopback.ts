@@ -50,7 +50,7 @@ export const failureOf = async <C extends Call>(
 }
 
 /** Returns a client context with a single node, all of whose endpoints map to `port` on loopback. */
-export const onLoopback = (port: number, options: OptionValues = {}): ClientContext => {
+export const createLoopbackContext = (port: number, options: OptionValues = {}): ClientContext => {
   const node: ClusterNode = {
     name: 'n1',
     role: 'server',

@@ -1,6 +1,6 @@
 /** For fuzz tests: damages a valid input, in its structure or in its text. */
 import fc from 'fast-check'
-import { oddEdits, oddValues, withEdits } from '../../checkers/testing/odd-values.ts'
+import { edgeCaseEdits, edgeCaseValues, withEdits } from '../../checkers/testing/odd-values.ts'
 
 const fragments = [
   '"',
@@ -64,7 +64,7 @@ export const mutatedData = (
   format: (data: unknown) => string = JSON.stringify,
 ): fc.Arbitrary<string> =>
   fc.oneof(
-    { weight: 3, arbitrary: oddEdits(more).map((edits) => format(withEdits(data, edits))) },
+    { weight: 3, arbitrary: edgeCaseEdits(more).map((edits) => format(withEdits(data, edits))) },
     { weight: 1, arbitrary: mutatedText(format(data)) },
   )
 
@@ -73,7 +73,7 @@ export const mutatedArgv = (
   [command, ...argv]: readonly string[],
   more: readonly string[],
 ): fc.Arbitrary<readonly string[]> => {
-  const texts = oddValues.map((value) =>
+  const texts = edgeCaseValues.map((value) =>
     typeof value === 'string' ? value : JSON.stringify(value),
   )
   const change = fc.nat(argv.length).chain((place) =>

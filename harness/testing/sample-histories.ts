@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Checker } from '../../checkers/core/checker.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
-import { lines } from '../../checkers/testing/histories.ts'
+import { parseHistoryLines } from '../../checkers/testing/histories.ts'
 import { loadPlugIns } from '../base/catalog.ts'
 
 const corpus = join(import.meta.dirname, '../../corpus')
@@ -18,7 +18,7 @@ const readEvents = (path: string): readonly unknown[] =>
 
 /** Builds a sequential history in which two clients alternate. Each operation is `F ARGUMENT` or `F ARGUMENT => RESULT`. */
 const sequence = (...operations: readonly string[]): readonly unknown[] => [
-  ...lines(
+  ...parseHistoryLines(
     ...operations.flatMap((operation, place) => {
       const [call = '', result] = operation.split(' => ')
       const completion = result === undefined ? call : `${call.split(' ')[0]} ${result}`

@@ -11,7 +11,7 @@ export const SHOP_EXAMPLE = join(root, 'examples/shop')
 export const SCHISM = `${process.execPath} ${join(root, 'bin/schism.mjs')}`
 
 /** Each mistake, with the fault that provokes it and the invariant that it breaks. */
-export const SHOP_MISTAKES = [
+export const SHOP_SEEDED_BUGS = [
   { bug: 'no-lock', fault: 'slow:api-db:30ms', invariant: 'the balances add up to 300' },
   {
     bug: 'cache-aside',

@@ -15,19 +15,19 @@ export const breakpointPlanFields = {
   nth: z.int().min(1).max(1_000_000),
 }
 
-export type Planned = Injection<{
+export type BreakpointInjection = Injection<{
   readonly call: string
   readonly nth: number
   readonly caller?: string
 }>
 
-const readBreakpoints = (cluster: ClusterWith<'breakpoints'>, { targets }: Planned) =>
+const readBreakpoints = (cluster: ClusterWith<'breakpoints'>, { targets }: BreakpointInjection) =>
   Promise.all(targets.map((name) => cluster.breakpoints.read(name)))
 
 /** Checks that the breakpoints are set, or that they are not, and says where each node stands. */
 export const checkBreakpoints = async (
   cluster: ClusterWith<'breakpoints'>,
-  injection: Planned,
+  injection: BreakpointInjection,
   shouldBeSet: boolean,
 ): Promise<Evidence> => {
   const { call, nth, caller } = injection.done
@@ -44,7 +44,7 @@ export const checkBreakpoints = async (
 
 export const awaitBreakpoints = async (
   cluster: ClusterWith<'breakpoints'>,
-  injection: Planned,
+  injection: BreakpointInjection,
 ): Promise<Evidence> => {
   const deadline = cluster.uptimeMs() + MAX_WAIT_MS
   while (cluster.uptimeMs() < deadline) {
@@ -56,9 +56,9 @@ export const awaitBreakpoints = async (
 }
 
 /** Returns a warning if no node has reached its breakpoint. */
-export const remarkOnBreakpoints = async (
+export const findBreakpointWarning = async (
   cluster: ClusterWith<'breakpoints'>,
-  injection: Planned,
+  injection: BreakpointInjection,
 ): Promise<string | undefined> => {
   const states = await readBreakpoints(cluster, injection)
   if (states.some(({ thread }) => thread !== undefined)) return undefined

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { RecordedRun, UnsyncedChange } from '../../harness/index.ts'
-import { listPointsAtRest, listPointsAtSyncs } from './crash-points.ts'
+import { listSyncCrashPoints, listUnsyncedCrashPoints } from './crash-points.ts'
 
 const write = (position: number, file: string, precedesSend = false): UnsyncedChange => ({
   position,
@@ -27,7 +27,7 @@ const toRun = (events: RecordedRun['events'], more: Partial<RecordedRun> = {}): 
 })
 
 test('similar syncs of replicas are one place, at which all lose power before any has the last write', () => {
-  const points = listPointsAtSyncs(
+  const points = listSyncCrashPoints(
     toRun([
       ...replicas.map(({ name }, index) => sync(1.005 + index / 1000, name, 'wal/0009.log')),
       ...replicas
@@ -43,13 +43,13 @@ test('similar syncs of replicas are one place, at which all lose power before an
 })
 
 test('a breakpoint is not set so close to a sync that its count would be unclear', () => {
-  const points = listPointsAtSyncs(toRun([sync(1.0002, 'n1', 'log'), sync(1.005, 'n1', 'index')]))
+  const points = listSyncCrashPoints(toRun([sync(1.0002, 'n1', 'log'), sync(1.005, 'n1', 'index')]))
   expect(points.at(-1)).toMatchObject({ at: 0.99, plan: { nth: 2 } })
 })
 
 test('a sync of many pages has a bounded number of distinct states', () => {
   const changes = Array.from({ length: 64 }, (_, index) => write(101 + index, 'db'))
-  const lists = listPointsAtSyncs(toRun([sync(1, 'n1', 'db', changes)])).map(
+  const lists = listSyncCrashPoints(toRun([sync(1, 'n1', 'db', changes)])).map(
     ({ plan }) => plan.keeps.n1,
   )
   expect([lists.length, new Set(lists).size]).toEqual([20, 20])
@@ -62,7 +62,7 @@ const LATE_SYNC = [
 ] as const
 
 const listSurvivors = (run: RecordedRun) =>
-  [...listPointsAtSyncs(run), ...listPointsAtRest(run)].map(({ plan }) => plan.keeps.n2)
+  [...listSyncCrashPoints(run), ...listUnsyncedCrashPoints(run)].map(({ plan }) => plan.keeps.n2)
 
 test('a system that promises no durability keeps what it may have acknowledged', () => {
   expect(listSurvivors(toRun(LATE_SYNC))).toEqual(['none', 'all', '2', '1', 'none'])
@@ -74,6 +74,6 @@ test('the database of an application gets few and late states, and keeps what it
   const topology = { members, hasPrimaries: false, dependencies: [{ from: 'server', to: 'db' }] }
   expect(listSurvivors(toRun(LATE_SYNC, { topology }))).toEqual(['1', 'all'])
   const syncs = [...'ghijk'].map((file, index) => sync(1 + index, 'n2', file))
-  const ranks = listPointsAtSyncs(toRun(syncs, { topology })).map(({ rank }) => rank)
+  const ranks = listSyncCrashPoints(toRun(syncs, { topology })).map(({ rank }) => rank)
   expect(ranks).toEqual([2, 2, 2, 2, 2, 2])
 })

@@ -176,7 +176,7 @@ const findStart = (run: RecordedRun, sync: Moment, syncs: readonly Moment[]) => 
 }
 
 /** The plans of `crash-at-call` that cut the power at the end of a sync. */
-export const listPointsAtSyncs = (run: RecordedRun) =>
+export const listSyncCrashPoints = (run: RecordedRun) =>
   listPoints(
     run,
     listMoments(run).filter(({ type }) => type === 'sync'),
@@ -194,7 +194,7 @@ export const listPointsAtSyncs = (run: RecordedRun) =>
   )
 
 /** The plans of `lose-unsynced` that lose changes which no sync follows. */
-export const listPointsAtRest = (run: RecordedRun): readonly FaultPoint<Failure>[] => {
+export const listUnsyncedCrashPoints = (run: RecordedRun): readonly FaultPoint<Failure>[] => {
   const lasts = new Map(listMoments(run).map((moment) => [moment.node, moment]))
   const moments = [...lasts.values()].filter(({ type }) => type === 'unsynced')
   const points = listPoints(run, moments, ({ at }, plan) => ({

@@ -25,7 +25,7 @@ export const crashState = z.record(
 )
 
 /** Refuses a plan that names a node which the cluster lacks. A misspelled node would lose all its changes. */
-export const refuseStrangers = (
+export const rejectUnknownNodes = (
   { keeps = {}, caller }: { readonly keeps?: CrashState; readonly caller?: string },
   { members }: Topology,
 ): string | undefined => {

@@ -53,7 +53,7 @@ export const linksSchema = z.union(
 export type Links = z.infer<typeof linksSchema>
 
 /** Only links can name a helper. If this is one, returns its containers and all others. */
-export const splitAtHelper = (name: string, topology: Topology) => {
+export const separateHelperContainers = (name: string, topology: Topology) => {
   const { helpers = [] } = topology
   const left = helpers
     .filter((one) => [one.name, one.service].includes(name))
@@ -85,7 +85,7 @@ export const sharedLinkFaultFields = {
       const { from, to, isOneWay } = place
       return { links: [{ from, to }, ...(isOneWay ? [] : [{ from: to, to: from }])] }
     }
-    const sides = splitAtHelper(place.name, topology)
+    const sides = separateHelperContainers(place.name, topology)
     if (sides === undefined) return { links: { of: place.targets } }
     const both = (from: string) =>
       sides.right.flatMap((to) => [

@@ -4,7 +4,7 @@
  */
 import { basename } from 'node:path'
 import { z } from 'zod'
-import { defined } from '../defined.ts'
+import { omitUndefined } from '../defined.ts'
 import { formatValue } from '../report/text.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { tally } from '../tally.ts'
@@ -62,7 +62,7 @@ export const diffRuns = (one: ComparedRun, other: ComparedRun): RunDifference =>
     runs: both(({ stored: { folder, run, verdict, missing } }) => ({
       id: run?.id ?? basename(folder),
       folder,
-      ...defined({ startedAt: run?.startedAt }),
+      ...omitUndefined({ startedAt: run?.startedAt }),
       outcome: run === undefined ? 'damaged' : toRowOutcome(verdict),
       missing: [...missing],
     })),

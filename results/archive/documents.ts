@@ -12,7 +12,7 @@ import { findingPlan, huntRecord } from '../finding.ts'
 import { outcomes } from '../outcome.ts'
 import { judgedRule } from '../rules.ts'
 import { runRecord } from '../run.ts'
-import { violationShare } from '../violation-share.ts'
+import { violationRateSchema } from '../violation-share.ts'
 import { runDifference } from './difference.ts'
 import { runStatsSchema } from './numbers.ts'
 import { rowOutcomes, runRow } from './row.ts'
@@ -80,7 +80,7 @@ const minimized = {
   results: z.array(verdictRecord).exactOptional().describe('verdict of the minimized run'),
   candidates: count.exactOptional().describe('runs while minimizing'),
   finding: z.string().exactOptional().describe('with --keep: folder of the finding'),
-  repeated: violationShare
+  repeated: violationRateSchema
     .exactOptional()
     .describe('in real time: how often the minimized run showed the anomaly again'),
   exact: z
@@ -94,7 +94,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
   test: versioned({
     folder: z.string().exactOptional().describe('folder of the first run with the worst outcome'),
     results: z.array(verdictRecord).describe('one verdict per run'),
-    repeated: violationShare.exactOptional().describe('with --runs'),
+    repeated: violationRateSchema.exactOptional().describe('with --runs'),
     kept: z
       .array(z.object({ node: z.string(), address: z.string(), shell: z.string() }))
       .exactOptional()
@@ -276,7 +276,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
       .exactOptional()
       .describe('folder of the first replay with the worst outcome'),
     results: z.array(verdictRecord).describe('one verdict per replay'),
-    repeated: violationShare.exactOptional().describe('with --runs or --seeds'),
+    repeated: violationRateSchema.exactOptional().describe('with --runs or --seeds'),
     identical: count.exactOptional().describe('replays that gave the recorded history'),
     branches: branchesRecord.exactOptional().describe('with --branch'),
   }),

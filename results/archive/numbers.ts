@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import type { History } from '../../checkers/core/history/history.ts'
 import { readEpisodes, readSkippedEpisodes } from '../../checkers/shared/fault-events.ts'
-import { defined } from '../defined.ts'
+import { omitUndefined } from '../defined.ts'
 import { measureHistory } from '../report/measure.ts'
 import { readRunEvents } from '../report/run-events.ts'
 import { tally } from '../tally.ts'
@@ -61,7 +61,7 @@ export const computeRunStats = (history: History): RunStats => {
     }),
     faults: faultsOf(history),
     ...(leaders.length > 0 ? { leaderChanges: leaderChanges.length } : {}),
-    ...defined({ recoveryMs }),
+    ...omitUndefined({ recoveryMs }),
   }
 }
 

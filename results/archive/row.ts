@@ -5,7 +5,7 @@
 import { lstatSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { z } from 'zod'
-import { defined } from '../defined.ts'
+import { omitUndefined } from '../defined.ts'
 import { outcomes } from '../outcome.ts'
 import { knownVersion } from '../report/known-version.ts'
 import { printableLine } from '../report/text.ts'
@@ -125,7 +125,7 @@ const readVerdictFields = (folder: string): Judgement => {
     outcome,
     says: printableLine(says, MAX_MESSAGE_LENGTH),
     anomalies: [...new Set(anomalies.map(({ type }) => type))],
-    ...defined({ counts: countsOf(checkers) }),
+    ...omitUndefined({ counts: countsOf(checkers) }),
   }
 }
 
@@ -148,7 +148,7 @@ const countsOf = (
     ok: sum('ok'),
     fail: sum('fail'),
     info: sum('info'),
-    ...defined({ okPerSecond, p50Ms, p99Ms, maxMs }),
+    ...omitUndefined({ okPerSecond, p50Ms, p99Ms, maxMs }),
   }
 }
 

@@ -7,9 +7,16 @@ import { z } from 'zod'
 import { readJson } from '../archive/read-json.ts'
 import { reasonSchema } from '../archive/verdict.ts'
 import { backendNames, upgradeStoredRun } from '../backends.ts'
-import { type Conclusion, conclude, concludeWith, hasReason, outcomes, VALID } from '../outcome.ts'
+import {
+  type Conclusion,
+  conclusionFromReason,
+  deriveConclusion,
+  hasReason,
+  outcomes,
+  VALID,
+} from '../outcome.ts'
 import { judgedRule } from '../rules.ts'
-import { violationShare } from '../violation-share.ts'
+import { violationRateSchema } from '../violation-share.ts'
 
 const count = z.number().int().nonnegative()
 
@@ -65,7 +72,7 @@ export const caseRecord = z.object({
   detail: z.string().optional().describe('text report, if the test did not pass'),
   tookMs: z.number().nonnegative().describe('duration, including retries'),
   retried: z.array(z.string()).describe('infrastructure failures after which the test was retried'),
-  again: violationShare.optional().describe('repetitions of the run with the violation'),
+  again: violationRateSchema.optional().describe('repetitions of the run with the violation'),
   run: z.string().optional().describe('folder of the run, relative to this file'),
   environment: z.record(z.string(), z.string()).describe('version, image digest, kernel, …'),
 })
@@ -110,8 +117,8 @@ export const listConclusions = (
   const ran = cases.filter((one) => toCaseResult(one) !== 'not-run')
   const isInVain = ran.length === 0 && (cases.length > 0 || matrix === 0)
   return [
-    isInVain ? concludeWith('not-run', 'no test has run') : VALID,
-    conclude(problems),
+    isInVain ? conclusionFromReason('not-run', 'no test has run') : VALID,
+    deriveConclusion(problems),
     ...(unfinished === 'pass' ? ran : cases),
   ]
 }

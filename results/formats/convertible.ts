@@ -5,7 +5,7 @@
  */
 
 /** Makes an object from a file convert like any other object. Returns the same object. */
-export const makeConvertible = <T extends object>(object: T): T =>
+export const repairPrimitiveConversion = <T extends object>(object: T): T =>
   Object.hasOwn(object, 'toString')
     ? Object.defineProperty(object, Symbol.toPrimitive, { value: () => String({}) })
     : object

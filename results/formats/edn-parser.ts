@@ -6,10 +6,10 @@
  */
 
 import { fieldNames } from '../../checkers/shared/key-names.ts'
-import { makeConvertible } from './convertible.ts'
+import { repairPrimitiveConversion } from './convertible.ts'
 import { qualifyKey, sortElements } from './edn-collections.ts'
 import { parseNumber } from './edn-numbers.ts'
-import { characters, ednLiterals, isSymbol, stringEscapes } from './edn-words.ts'
+import { ednCharacterNames, ednLiterals, isSymbol, stringEscapes } from './edn-words.ts'
 import { excerpt } from './format.ts'
 import type { FormatError } from './format-error.ts'
 import { MAX_EXACT_DIGITS, TextCache, toByte } from './scan.ts'
@@ -228,7 +228,7 @@ export class EdnParser {
     }
     this.depth--
     const object = Object.fromEntries(entries)
-    if (Object.keys(object).length === entries.length) return makeConvertible(object)
+    if (Object.keys(object).length === entries.length) return repairPrimitiveConversion(object)
     throw this.unexpected(start, 'every key once')
   }
 
@@ -368,7 +368,7 @@ export class EdnParser {
     this.at += 2
     this.token()
     const name = this.source.text(start + 1, this.at)
-    const known = characters.get(name)
+    const known = ednCharacterNames.get(name)
     if (known !== undefined) return known
     const code = /^(?:u([\da-fA-F]{4})|o([0-3]?[0-7]{1,2}))$/.exec(name)
     if (code !== null)

@@ -16,7 +16,7 @@ const FOREIGN_LITERAL = /^(?:nil|null?|none|undefined|true|false)$/i
 
 export const isSymbol = (word: string): boolean => SYMBOL.test(word) && !FOREIGN_LITERAL.test(word)
 
-export const characters = new Map([
+export const ednCharacterNames = new Map([
   ['newline', '\n'],
   ['space', ' '],
   ['tab', '\t'],

@@ -2,7 +2,7 @@
  * Rejects valid JSON that checkers cannot handle. Beyond 2^53, two different numbers may parse as equal, which would give a
  * wrong verdict. Deep nesting overflows the stack.
  */
-import { makeConvertible } from './convertible.ts'
+import { repairPrimitiveConversion } from './convertible.ts'
 import { truncate } from './format.ts'
 import { FormatError } from './format-error.ts'
 import type { EventFields } from './jepsen.ts'
@@ -57,7 +57,7 @@ const STRING_OR_LONG = new RegExp(`${STRING.source}|(?<![\\d.])-?\\d{16,}(?![\\d
 
 const isLarge = (number: number): boolean => Math.abs(number) > Number.MAX_SAFE_INTEGER
 
-/** Checks a value's depth, and calls `makeConvertible` on its objects. Returns whether a number may have been rounded. */
+/** Checks a value's depth, and calls `repairPrimitiveConversion` on its objects. Returns whether a number may have been rounded. */
 const inspect = (value: unknown, depth: number): boolean => {
   if (typeof value === 'number') {
     if (Number.isFinite(value)) return isLarge(value)
@@ -68,7 +68,7 @@ const inspect = (value: unknown, depth: number): boolean => {
     throw new FormatError(`nested more than ${MAX_DEPTH} deep: expected fewer levels`)
   const parts: readonly unknown[] = Array.isArray(value)
     ? value
-    : Object.values(makeConvertible(value))
+    : Object.values(repairPrimitiveConversion(value))
   let hasLarge = false
   for (const part of parts) if (inspect(part, depth + 1)) hasLarge = true
   return hasLarge

@@ -4,7 +4,7 @@ import {
   type EventInput,
   History,
   HistoryError,
-  UNEXPLAINED,
+  NO_REASON_GIVEN,
 } from '../../checkers/core/history/history.ts'
 import { propertyRuns } from '../../checkers/testing/runs.ts'
 import { FormatError, readHistoryFrom } from './read.ts'
@@ -132,7 +132,7 @@ describe('a history survives a round trip', () => {
           // The EDN reader adds an error to each failed operation, because a failure in EDN says nothing about the state.
           const told = [...history].map((event) =>
             event.type === 'fail' && event.process !== 'nemesis'
-              ? { error: UNEXPLAINED, ...event }
+              ? { error: NO_REASON_GIVEN, ...event }
               : event,
           )
           expect(plain(again.history)).toEqual(plain(told))

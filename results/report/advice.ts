@@ -19,7 +19,7 @@ const adviseOnMistakes = ({ run, verdict, lastingErrors }: ReportInput): readonl
 }
 
 /** Whether the run has failed, or has no verdict, because of a mistake in the user's test. */
-export const hasMistake = (findings: ReportInput): boolean =>
+export const hasUserTestError = (findings: ReportInput): boolean =>
   hasReason(findings.verdict, 'broken-client') || adviseOnMistakes(findings).length > 0
 
 /** Returns the advice as sentences, most promising step first. */

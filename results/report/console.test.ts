@@ -1,7 +1,7 @@
 import chalk from 'chalk'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
-import { conclude, concludeWith } from '../outcome.ts'
+import { conclusionFromReason, deriveConclusion } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
 import { consoleReport } from './console.ts'
 import type { NodeLog } from './log-excerpt.ts'
@@ -40,14 +40,14 @@ describe('the first line', () => {
     ],
     [
       'of an unknown',
-      report(register, concludeWith('out-of-time', 'out of time on key 7')),
+      report(register, conclusionFromReason('out-of-time', 'out of time on key 7')),
       /^UNKNOWN {2}the register test of etcd has no verdict: out of time on key 7$/,
     ],
     [
       'of a run that the backend has given up',
       report(
         register,
-        conclude([
+        deriveConclusion([
           { code: 'too-few-operations', message: 'no read succeeded' },
           { code: 'abandoned', message: 'n1 spins; use --backend docker' },
         ]),
@@ -56,17 +56,17 @@ describe('the first line', () => {
     ],
     [
       'of an infrastructure failure',
-      report(register, concludeWith('not-ready', 'n2 was not ready within 60 s')),
+      report(register, conclusionFromReason('not-ready', 'n2 was not ready within 60 s')),
       /^INFRASTRUCTURE FAILURE {2}n2 was not ready within 60 s$/,
     ],
     [
       'of an interruption',
-      report(register, concludeWith('interrupted', '')),
+      report(register, conclusionFromReason('interrupted', '')),
       /^INTERRUPTED {2}the register test of etcd found no violation in the [\d,]+ operations until then/,
     ],
     [
       'of a malformed history',
-      report(register, concludeWith('malformed-input', 'line 3: no type')),
+      report(register, conclusionFromReason('malformed-input', 'line 3: no type')),
       /^MALFORMED {2}\/tmp\/run: line 3: no type$/,
     ],
   ]
@@ -104,7 +104,7 @@ test('the errors are counted, the most frequent first, as one printable line eac
 })
 
 test('an unknown run gets advice, and a violation gets its consistency levels', () => {
-  const unknown = concludeWith('out-of-time', 'out of time on key 7')
+  const unknown = conclusionFromReason('out-of-time', 'out of time on key 7')
   expect(report(register, unknown)).toMatch(/\nnext {7}Give the checkers more time/)
   expect(report(register)).not.toMatch(/\n(next|level) /)
   const placement = { strongest: 'sequential', weakestBroken: 'linearizable', anomalies: [] }
@@ -328,7 +328,10 @@ describe('the line "next"', () => {
       { type: 'fail', process: 0, f: 'write', value: 1, error },
     ])
     const run = { ...register.run, userSystem: 'app.schism.js' }
-    return report({ ...register, run, history }, concludeWith('vacuous', 'no write succeeded'))
+    return report(
+      { ...register, run, history },
+      conclusionFromReason('vacuous', 'no write succeeded'),
+    )
   }
 
   test.each([
@@ -341,7 +344,7 @@ describe('the line "next"', () => {
   })
 
   test('does not blame the machine for a wrong command', () => {
-    const reason = concludeWith(
+    const reason = conclusionFromReason(
       'infrastructure',
       'cannot start api: exec: "nod": executable file not found',
     )

@@ -15,7 +15,7 @@ import type { JudgedRule } from '../rules.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { files } from '../store.ts'
 import { tally } from '../tally.ts'
-import { hasMistake, suggestNextSteps } from './advice.ts'
+import { hasUserTestError, suggestNextSteps } from './advice.ts'
 import { groupErrors } from './errors.ts'
 import {
   buildReportInput,
@@ -34,7 +34,7 @@ import { describeProofContext } from './proof-context.ts'
 import { listRuleTexts, ruleLabels } from './rules.ts'
 import { countLeaderChanges, type FaultView } from './run-events.ts'
 import { listSentStatements } from './statements.ts'
-import { type Evidence, type Story, tellStory } from './story/story.ts'
+import { buildStory, type Evidence, type Story } from './story/story.ts'
 import { describeRow, describeStory } from './story/story-text.ts'
 import { findOutputWidth, joinBlocks, textTable, wrap, wrapHard } from './terminal.ts'
 import {
@@ -98,7 +98,7 @@ export const consoleReport = (report: ConsoleReport): string => {
     shownProof === undefined || shownProof.total === 0 ? [] : proofLines(shownProof),
     shownProof === undefined ? [] : statementLines(history, shownProof),
     shownProof === undefined ? [] : contextLines(shownProof, hasFaultRecords(findings)),
-    storyLines(tellStory(findings, history, report, STORY)),
+    storyLines(buildStory(findings, history, report, STORY)),
     neverStarted(findings) ? [] : numberLines(findings),
     errorLines(history),
     [
@@ -165,7 +165,7 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
     ...listRules('broken'),
     ...labelled('found', listFindingSummaries(findings)),
     // A proof, or a mistake in the test, matters more than the rules that held.
-    ...(verdict.valid === false || neverStarted(findings) || hasMistake(findings)
+    ...(verdict.valid === false || neverStarted(findings) || hasUserTestError(findings)
       ? []
       : [...listRules('held'), ...listRules('not-tested')]),
     ...labelled(

@@ -12,7 +12,12 @@ import {
   NONE,
   OK,
 } from '../../checkers/core/history/history.ts'
-import { NotInModel, type Primitive, primitive, show } from '../../checkers/core/model.ts'
+import {
+  type Primitive,
+  primitive,
+  show,
+  UnsupportedOperationError,
+} from '../../checkers/core/model.ts'
 import {
   isLost,
   NEVER,
@@ -21,9 +26,9 @@ import {
 } from '../../checkers/data-types/set/element-fates.ts'
 import { findFinalGaps } from '../../checkers/data-types/set/final-gaps.ts'
 import { toElements } from '../../checkers/shared/format.ts'
-import { Meter } from '../../checkers/shared/limits.ts'
+import { ResourceMeter } from '../../checkers/shared/limits.ts'
 import { type KeyHistory, splitByKey } from '../../checkers/shared/split-by-key.ts'
-import { defined } from '../defined.ts'
+import { omitUndefined } from '../defined.ts'
 import type { VerdictRecord } from '../run.ts'
 import { roundStep } from './numbers.ts'
 import { operationAt } from './proof.ts'
@@ -116,7 +121,7 @@ const rowOf = ({ columns: { time, index } }: History, element: Element) => {
   return {
     element: printableLine(name, 80),
     fate,
-    ...defined({ op, addedS, acknowledgedS, firstSeenS, lastSeenS }),
+    ...omitUndefined({ op, addedS, acknowledgedS, firstSeenS, lastSeenS }),
   }
 }
 
@@ -139,7 +144,7 @@ const setElements = (history: History, verdict: VerdictRecord): readonly Element
     const strict = trace(true)
     return countsAgree(strict) ? strict : [...elements, ...unlistedLosses(elements, Number(lost))]
   } catch (error) {
-    if (error instanceof NotInModel) return []
+    if (error instanceof UnsupportedOperationError) return []
     throw error
   }
 }
@@ -180,7 +185,7 @@ const elementsOfPart = (
   listedAsLost: readonly (string | number)[],
 ): readonly Element[] => {
   const { key, history, positions } = part
-  const meter = new Meter(unlimited)
+  const meter = new ResourceMeter(unlimited)
   const fromEmpty = traceElements(history, seenIsKnown, meter)
   const initial = inferInitialElements(fromEmpty, verdict)
   const fates =

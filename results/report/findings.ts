@@ -4,7 +4,7 @@ import type { Reason, ReasonCode } from '../outcome.ts'
 import type { RunRecord, VerdictRecord } from '../run.ts'
 import { groupErrors } from './errors.ts'
 import { knownVersion } from './known-version.ts'
-import { type Measures, measureHistory } from './measure.ts'
+import { type HistoryMetrics, measureHistory } from './measure.ts'
 import { type RunEvents, readRunEvents } from './run-events.ts'
 import { printableLine } from './text.ts'
 
@@ -12,7 +12,7 @@ export interface ReportInput {
   /** Absent for a history from another tool. */
   readonly run: RunRecord | undefined
   readonly verdict: VerdictRecord
-  readonly measures: Measures
+  readonly measures: HistoryMetrics
   readonly events: RunEvents
   /** The commonest error of each operation that has never succeeded. */
   readonly lastingErrors: readonly string[]
@@ -41,7 +41,7 @@ export const VACUOUS: readonly ReasonCode[] = [
 ]
 
 /** If the verdict is unknown because the run did too little to be judged, returns that reason. */
-export const findVacuity = ({ verdict }: ReportInput): Reason | undefined =>
+export const findVacuousRunReason = ({ verdict }: ReportInput): Reason | undefined =>
   verdict.outcome === 'unknown'
     ? verdict.reasons.find(({ code }) => VACUOUS.includes(code))
     : undefined

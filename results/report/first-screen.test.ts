@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { History } from '../../checkers/core/history/history.ts'
-import { conclude, concludeWith, type ReasonCode, reasonCodes } from '../outcome.ts'
+import { conclusionFromReason, deriveConclusion, type ReasonCode, reasonCodes } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
 import { consoleReport } from './console.ts'
 import { buildReportInput } from './findings.ts'
@@ -20,7 +20,7 @@ const screen = (sample: Sample, change: Partial<VerdictRecord> = {}) =>
 
 describe('advice', () => {
   const adviceFor = (code: ReasonCode, message = 'a reason') =>
-    screen(register, concludeWith(code, message)).advice
+    screen(register, conclusionFromReason(code, message)).advice
 
   test.each([
     ['out-of-time', /--check-timeout 10m/],
@@ -36,7 +36,9 @@ describe('advice', () => {
   test('depends on the reason code, not on the message, and so does the verdict in the headline', () => {
     const messages = ['out of time', 'the fault kill #1 had no effect', 'n1 does not build', '']
     for (const code of reasonCodes) {
-      const screens = messages.map((message) => screen(register, concludeWith(code, message)))
+      const screens = messages.map((message) =>
+        screen(register, conclusionFromReason(code, message)),
+      )
       const told = screens.map(({ advice, headline, outcome }) => [advice, headline.word, outcome])
       expect(told).toEqual(Array(messages.length).fill(told[0]))
     }
@@ -50,13 +52,13 @@ describe('advice', () => {
 
   test('quotes the run ID literally, even if it contains $ patterns', () => {
     const run = { ...register.run, id: '$& $1' }
-    const [advice] = screen({ ...register, run }, concludeWith('out-of-time', '')).advice
+    const [advice] = screen({ ...register, run }, conclusionFromReason('out-of-time', '')).advice
     expect(advice).toContain('schism check $& $1 --check-timeout')
   })
 })
 
 test('the first screen lists undecided checkers separately from harness errors', () => {
-  const told = conclude([
+  const told = deriveConclusion([
     { code: 'vacuous', message: 'nothing', checker: 'stats' },
     { code: 'not-ready', message: 'n1 ended' },
   ])
@@ -67,7 +69,7 @@ test('the first screen lists undecided checkers separately from harness errors',
 })
 
 test('the last log lines are shown only after a harness failure', () => {
-  const failed = screen(register, concludeWith('not-ready', 'n1 ended'))
+  const failed = screen(register, conclusionFromReason('not-ready', 'n1 ended'))
   expect(failed.lastLines.map(({ text }) => text)).toEqual(['the last words'])
   expect(failed.problems).toEqual(['n1 ended'])
   expect(screen(set).lastLines).toEqual([])
@@ -76,7 +78,7 @@ test('the last log lines are shown only after a harness failure', () => {
 test('a failed image build reports the build error and no checker results', () => {
   const why = `image app:1 does not build: E: Unable to locate package x ("${'y'.repeat(80)}" failed)`
   const checkers = { linearizable: { valid: true }, stats: { valid: 'unknown' } } as const
-  const change = { ...concludeWith('build-failed', why), checkers }
+  const change = { ...conclusionFromReason('build-failed', why), checkers }
   const history = History.from([
     {
       type: 'info',
@@ -97,20 +99,23 @@ test('a failed image build reports the build error and no checker results', () =
 })
 
 test('a failed run does not claim that the system satisfies a consistency level', () => {
-  const failed = screen(register, concludeWith('not-ready', 'n1 ended'))
+  const failed = screen(register, conclusionFromReason('not-ready', 'n1 ended'))
   expect(failed.standing).toEqual({})
   expect(failed.found).toEqual(['linearizable: valid'])
   expect(screen(register).standing).toEqual({ kept: 'linearizable' })
 })
 
 test('a run that proves nothing says so in its headline', () => {
-  const { word, sentence } = screen(register, concludeWith('vacuous', 'no ok operation')).headline
+  const { word, sentence } = screen(
+    register,
+    conclusionFromReason('vacuous', 'no ok operation'),
+  ).headline
   expect(word).toBe('PROVES NOTHING')
   expect(sentence).toBe('the register test of etcd tested too little: no ok operation')
 })
 
 test('a reason that several checkers give appears once', () => {
-  const vacuous = conclude([
+  const vacuous = deriveConclusion([
     ...['stats', 'linearizable'].map(
       (checker) => ({ code: 'vacuous', message: 'no ok operation', checker }) as const,
     ),
@@ -131,7 +136,7 @@ test('a reason that several checkers give appears once', () => {
 test.each(['vacuous', 'too-few-operations', 'no-final-reads'] as const)(
   'the advice for %s names no option of a run if the history is from another tool',
   (code) => {
-    const verdict = { ...register.verdict, ...concludeWith(code, 'a reason') }
+    const verdict = { ...register.verdict, ...conclusionFromReason(code, 'a reason') }
     const { advice } = buildVerdictOverview(
       buildReportInput(undefined, verdict, register.history),
       [],
@@ -198,7 +203,7 @@ describe('the consistency summary', () => {
   })
 
   test('of an unknown run is empty', () => {
-    expect(standing({ ...concludeWith('out-of-time', ''), checkers: {} })).toEqual({})
+    expect(standing({ ...conclusionFromReason('out-of-time', ''), checkers: {} })).toEqual({})
   })
 })
 
@@ -223,7 +228,7 @@ describe('the error of a node', () => {
   })
 
   test('leaves a whole sentence as the headline if the node did not start', () => {
-    const failure = concludeWith(
+    const failure = conclusionFromReason(
       'not-ready',
       `${message}; last on standard error: ${'at main, '.repeat(9)}`,
     )

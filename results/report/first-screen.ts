@@ -7,7 +7,12 @@ import type { Stats } from '../../checkers/core/checker.ts'
 import { listErrorReasons, outcomeOfReason, type ReasonCode } from '../outcome.ts'
 import type { Placement } from '../run.ts'
 import { suggestNextSteps } from './advice.ts'
-import { describeTestSubject, findVacuity, neverStarted, type ReportInput } from './findings.ts'
+import {
+  describeTestSubject,
+  findVacuousRunReason,
+  neverStarted,
+  type ReportInput,
+} from './findings.ts'
 import {
   formatPromise,
   groupByMessage,
@@ -100,7 +105,7 @@ const omitRepeatedQuote = (findings: ReportInput, note: string): string => {
 
 const shortHeadline = (findings: ReportInput): Headline => {
   const whole = headline(findings)
-  const vacuity = findVacuity(findings)
+  const vacuity = findVacuousRunReason(findings)
   if (vacuity !== undefined) {
     const sentence = `${describeTestSubject(findings)} tested too little: ${printableLine(vacuity.message)}`
     return { word: 'PROVES NOTHING', tone: 'unsure', sentence }
@@ -127,7 +132,7 @@ const undecided = (findings: ReportInput): readonly string[] => {
     .filter((reason) => outcomeOfReason(reason) === 'unknown')
     .filter(({ code }) => verdict.outcome !== 'violation' || !AFTER_VIOLATION.includes(code))
     // The headline of a vacuous run already gives this reason.
-    .filter(({ message }) => message !== findVacuity(findings)?.message)
+    .filter(({ message }) => message !== findVacuousRunReason(findings)?.message)
   return someLines(
     groupByMessage(reasons).map(({ checkers, message }) =>
       checkers === '' ? message : `${checkers}: ${message}`,

@@ -6,7 +6,7 @@
 import { getOwnValue } from '../../checkers/core/maps.ts'
 import { hasReason, INVARIANT_PREFIX, isLimitOfBackend, type Reason } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
-import { hasMistake } from './advice.ts'
+import { hasUserTestError } from './advice.ts'
 import { describeTestSubject, neverStarted, type ReportInput } from './findings.ts'
 import { findRuleOf } from './rules.ts'
 import { formatList, pluralize, printableLine } from './text.ts'
@@ -51,7 +51,7 @@ export const headline = (findings: ReportInput): Headline => {
 
 const nameError = (findings: ReportInput): string => {
   if (hasReason(findings.verdict, 'usage')) return 'USAGE ERROR'
-  return hasMistake(findings) ? 'SET-UP ERROR' : 'INFRASTRUCTURE FAILURE'
+  return hasUserTestError(findings) ? 'SET-UP ERROR' : 'INFRASTRUCTURE FAILURE'
 }
 
 /** Anomalies that are expected if the vendor promises only best effort. They result from lost writes or an unsafe lock. */
@@ -115,7 +115,7 @@ export const formatPromise = (findings: ReportInput): string | undefined => {
 export const listFindingSummaries = (findings: ReportInput): readonly string[] => {
   const { anomalies, reasons } = findings.verdict
   // After a mistake in the test, every checker lacks operations.
-  if (neverStarted(findings) || (anomalies.length === 0 && hasMistake(findings))) return []
+  if (neverStarted(findings) || (anomalies.length === 0 && hasUserTestError(findings))) return []
   const summaries = anomalies
     .slice(0, FOUND_MAX)
     .map(({ type, summary }) =>

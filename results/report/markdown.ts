@@ -9,7 +9,7 @@ import { buildProof, formatOperationCells, operationHeaders, type Proof } from '
 import { describeProofContext } from './proof-context.ts'
 import { listRuleTexts } from './rules.ts'
 import { listSentStatements } from './statements.ts'
-import { tellStory } from './story/story.ts'
+import { buildStory } from './story/story.ts'
 import { describeRow, describeStory } from './story/story-text.ts'
 import { joinBlocks, textTable } from './terminal.ts'
 import { formatSeconds, pluralize, printableLine } from './text.ts'
@@ -51,7 +51,7 @@ export const markdownReport = (report: ConsoleReport & { readonly run: RunRecord
   const findings = buildReportInput(run, verdict, history)
   const stuck = verdict.witness?.valid === false ? verdict.witness.partial.stuck : undefined
   const proof = buildProof(history, anomaly, findings.events, { limit: 20, width: 80, stuck })
-  const story = tellStory(findings, history, report, { limit: 64, width: 240 })
+  const story = buildStory(findings, history, report, { limit: 64, width: 240 })
   const { heading, faults } = describeProofContext(proof, true)
   const facts = {
     Found: `${printableLine(anomaly.type, 60)}: ${printableLine(anomaly.summary, 1000)}`,

@@ -16,7 +16,7 @@ import { findQuantile } from '../../checkers/shared/quantiles.ts'
 import type { VerdictRecord } from '../run.ts'
 import { formatCount, formatDuration, printableLine } from './text.ts'
 
-export type Measures = ReturnType<typeof measureHistory>
+export type HistoryMetrics = ReturnType<typeof measureHistory>
 
 /** Computes the outcome counts, latencies and throughput of a history. O(events + n log n) for n ok operations. */
 export const measureHistory = (history: History) => {
@@ -82,7 +82,7 @@ export const outcomeTableHeaders: readonly string[] = [
   'max',
 ]
 
-export const formatOutcomeRows = ({ kinds }: Measures): readonly (readonly string[])[] =>
+export const formatOutcomeRows = ({ kinds }: HistoryMetrics): readonly (readonly string[])[] =>
   kinds.map(({ f, ok, fail, info, latency }) => [
     printableLine(f, 60),
     formatCount(ok),

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { listRegularFiles, readRegularFile } from '../regular-file.ts'
 import { withFileError } from '../store.ts'
 
-export interface MessagePiece {
+export interface MessageLogChunk {
   /** The time of the piece's first line, in ns. */
   readonly fromNs: number
   /** The piece's content, which always ends at a line boundary. */
@@ -13,14 +13,14 @@ export interface MessagePiece {
 const PIECE_BYTES = 2 ** 20
 
 /** Reads a message log from a run's `logs` folder and splits it. Returns no pieces if the run has no such log. */
-export const readMessagePieces = (folder: string, name: string): readonly MessagePiece[] => {
+export const readMessageLogChunks = (folder: string, name: string): readonly MessageLogChunk[] => {
   const path = join(folder, name)
   if (!listRegularFiles(folder).includes(name)) return []
-  return cutMessageLog(withFileError(path, 'cannot be read', () => readRegularFile(path)))
+  return chunkMessageLog(withFileError(path, 'cannot be read', () => readRegularFile(path)))
 }
 
-export const cutMessageLog = (log: Buffer): readonly MessagePiece[] => {
-  const pieces: MessagePiece[] = []
+export const chunkMessageLog = (log: Buffer): readonly MessageLogChunk[] => {
+  const pieces: MessageLogChunk[] = []
   for (let from = 0; from < log.length; ) {
     const end = log.indexOf('\n', from + PIECE_BYTES) + 1 || log.length
     const fromNs = Number.parseFloat(log.toString('utf8', from, from + 20)) * 1e9

@@ -15,7 +15,7 @@ import { selectLastLogLines } from './node-logs.ts'
 import { buildConvergenceSeries, clockOffsets } from './node-series.ts'
 import { pageProofs } from './page-proofs.ts'
 import { buildPlanView, environment, type Fact, listRunSettings } from './plan-view.ts'
-import { type Evidence, tellStory } from './story/story.ts'
+import { buildStory, type Evidence } from './story/story.ts'
 import { formatCount, formatDuration, printableLine } from './text.ts'
 
 export type PageData = ReturnType<typeof pageData>
@@ -50,7 +50,7 @@ export const pageData = (input: PageInput) => {
   return {
     ...buildVerdictOverview(findings, selectLastLogLines(logs)),
     ...proofs,
-    story: tellStory(findings, history, input, { limit: 56, width: 150 }),
+    story: buildStory(findings, history, input, { limit: 56, width: 150 }),
     branches: branches && {
       says: printableLine(describeBranches(branches), 400),
       moments: branches.moments.slice(0, POINTS_MAX),

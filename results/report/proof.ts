@@ -10,7 +10,11 @@ import { lowerBound } from './numbers.ts'
 import { formatAssignment, formatPoll, narrowPolls } from './polls.ts'
 import type { RunEvents } from './run-events.ts'
 import { formatDuration, formatSeconds, formatValue, pluralize, printableLine } from './text.ts'
-import { type Focus, findFocus, formatTransaction } from './transactions.ts'
+import {
+  findProofRelevantParts,
+  formatTransaction,
+  type ProofRelevantParts,
+} from './transactions.ts'
 
 /** One operation as reports show it; texts are printable lines, empty if unknown. */
 export type OperationView = Omit<ReturnType<typeof operationView>, 'shortValue'> & {
@@ -56,7 +60,7 @@ export const buildProof = (
   const operations = shown.map((operation) => {
     const view = isOfTest
       ? actionView(history, operation, width)
-      : operationView(history, operation, width, findFocus(operation, shown, anomaly))
+      : operationView(history, operation, width, findProofRelevantParts(operation, shown, anomaly))
     const element =
       view.index === wrong?.invoke.index ? pointAtElement(operation, all, anomaly) : undefined
     return element === undefined ? view : { ...view, value: element, shortValue: element }
@@ -158,7 +162,7 @@ export const operationView = (
   history: History,
   { invoke, completion, outcome }: Operation,
   width: number,
-  focus?: Focus,
+  focus?: ProofRelevantParts,
 ) => ({
   index: invoke.index,
   process: invoke.process as number,
@@ -220,7 +224,12 @@ export const formatOperationCells = (
   toNs === undefined ? 'never' : isTimed ? formatDuration((toNs - fromNs) / 1e6) : '',
 ]
 
-const valueText = (f: string, value: unknown, width: number, focus?: Focus): string => {
+const valueText = (
+  f: string,
+  value: unknown,
+  width: number,
+  focus?: ProofRelevantParts,
+): string => {
   const text = f === 'assign' ? formatAssignment(value) : formatPoll(value)
   if (text !== undefined) return printableLine(text, width)
   return formatTransaction(value, width, focus) ?? formatValue(value, width)

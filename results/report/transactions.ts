@@ -10,25 +10,25 @@ import { formatValue, printableLine } from './text.ts'
 type MicroOperation = readonly [f: string, key: unknown, argument?: unknown]
 
 /** The parts of one transaction that a proof depends on. */
-export interface Focus {
+export interface ProofRelevantParts {
   /** The words and numbers in the checker's explanation. */
   readonly words: ReadonlySet<string>
   /** The micro-operations of the proof's other transactions. */
   readonly others: readonly MicroOperation[]
 }
 
-const NO_FOCUS: Focus = { words: new Set(), others: [] }
+const NO_FOCUS: ProofRelevantParts = { words: new Set(), others: [] }
 const SEPARATOR = ' · '
 /** A text has room for fewer micro-operations than this, so the search for those that fit stops here. */
 const CANDIDATES_MAX = 30
 const OTHERS_MAX = 1000
 
 /** Uses the reasons of the operation's own edges if it has any, because the summary covers all operations. */
-export const findFocus = (
+export const findProofRelevantParts = (
   operation: Operation,
   all: readonly Operation[],
   { summary, edges = [] }: Anomaly,
-): Focus => {
+): ProofRelevantParts => {
   const { index } = operation.invoke
   const own = edges.filter(({ from, to }) => from === index || to === index)
   const explanation = own.length > 0 ? own.map(({ why }) => why).join(' ') : summary
@@ -78,14 +78,14 @@ const isMicroOperation = (step: unknown): step is MicroOperation =>
 
 const splitWords = (text: string): readonly string[] => text.match(/[\p{L}\d_]+(\.\d+)?/gu) ?? []
 
-const isMentioned = (value: unknown, { words }: Focus): boolean => {
+const isMentioned = (value: unknown, { words }: ProofRelevantParts): boolean => {
   if (typeof value !== 'string' && typeof value !== 'number') return false
   const parts = splitWords(String(value))
   return parts.length > 0 && parts.every((part) => words.has(part))
 }
 
 /** A micro-operation matters most if the explanation names its key, and next if it conflicts with another transaction. */
-const relevance = ([f, key, argument]: MicroOperation, focus: Focus): number => {
+const relevance = ([f, key, argument]: MicroOperation, focus: ProofRelevantParts): number => {
   const conflicts = focus.others.some(
     (other) => other[1] === key && (f !== 'r' || other[0] !== 'r'),
   )
@@ -93,7 +93,7 @@ const relevance = ([f, key, argument]: MicroOperation, focus: Focus): number => 
   return (isMentioned(key, focus) ? 4 : 0) + (conflicts ? 2 : 0) + (hasNamedValue ? 1 : 0)
 }
 
-const formatStep = (step: MicroOperation, width: number, focus: Focus): string => {
+const formatStep = (step: MicroOperation, width: number, focus: ProofRelevantParts): string => {
   const poll = formatPoll([step])
   if (poll !== undefined) return printableLine(poll)
   const [f, key, argument] = step
@@ -104,7 +104,7 @@ const formatStep = (step: MicroOperation, width: number, focus: Focus): string =
 }
 
 /** A long list keeps its last element, which identifies the version that was read, and two that the explanation names. */
-const formatArgument = (argument: unknown, width: number, focus: Focus): string => {
+const formatArgument = (argument: unknown, width: number, focus: ProofRelevantParts): string => {
   if (!Array.isArray(argument) || argument.some((item) => typeof item === 'object'))
     return formatValue(argument, width)
   const texts = argument.map((item) => formatValue(item, 20))

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ViolationCount } from '../../results/sequential-test.ts'
 import type { Check } from './part.ts'
-import { countRunsToShow, runUntilShown } from './schism.ts'
+import { countRunsToReproduce, runUntilReproduced } from './schism.ts'
 import { digest, root } from './sources.ts'
 
 interface Expectation {
@@ -75,10 +75,10 @@ export const listDiscoveryChecks = (system: string, sources: readonly string[]):
       name,
       digest: digest([...sources, ...(plan === undefined ? [] : [join(root, plan)])], [argv, seed]),
       run: async (context) => {
-        const shown = await runUntilShown(context, {
+        const shown = await runUntilReproduced(context, {
           argv,
           firstSeed: seed,
-          maxRuns: Math.max(runs, countRunsToShow(rate)),
+          maxRuns: Math.max(runs, countRunsToReproduce(rate)),
           isWanted: ({ type, summary }) => shows.test(`${type}: ${summary}`),
         })
         return { passed: shown.seed !== undefined, note: shown.note }

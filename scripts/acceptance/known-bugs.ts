@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type KnownBug, readKnownBugs } from '../../results/known-bug.ts'
 import type { Check, Context, Outcome } from './part.ts'
-import { countRunsToShow, describeRun, runOnce, runUntilShown } from './schism.ts'
+import { countRunsToReproduce, describeRun, runOnce, runUntilReproduced } from './schism.ts'
 import { digest, root } from './sources.ts'
 
 const folder = join(root, 'corpus/known-bugs')
@@ -20,10 +20,10 @@ const replay = async (context: Context, name: string, bug: KnownBug): Promise<Ou
   // Virtual time costs less, and does not depend on the speed of the host.
   const argv = ['replay', name, ...(bug.lockstep ? ['--backend', 'lockstep'] : [])]
   const { recorded } = bug.lockstep ?? bug
-  const { seed, note } = await runUntilShown(context, {
+  const { seed, note } = await runUntilReproduced(context, {
     argv,
     firstSeed: bug.lockstep?.seed ?? 1,
-    maxRuns: countRunsToShow(recorded?.affected),
+    maxRuns: countRunsToReproduce(recorded?.affected),
     isWanted: ({ type }) => type === bug.anomaly,
   })
   if (seed === undefined || bug.control === undefined) return { passed: seed !== undefined, note }

@@ -22,7 +22,7 @@ const SUITES: readonly string[] = [
 ]
 
 /** The tests that cannot pass on virtual time, each with its row in `supervisor/differences.def`. */
-export const EXCEPTIONS: Readonly<Record<string, string>> = {
+export const VIRTUAL_TIME_EXCLUSIONS: Readonly<Record<string, string>> = {
   TestIPConnLocalName: 'protocols',
   TestIPConnRemoteName: 'protocols',
   TestIPConnSpecificMethods: 'protocols',
@@ -53,7 +53,7 @@ const prepare = async (suite: string, folder: string) => {
   // Job control would end the whole program on virtual time.
   const cwd = `${GO}/src/${name}`
   const { stdout } = await execa(program, ['-test.list', '.'], { cwd, env: ENV })
-  const names = stdout.split('\n').filter((test) => EXCEPTIONS[test] !== 'job_control')
+  const names = stdout.split('\n').filter((test) => VIRTUAL_TIME_EXCLUSIONS[test] !== 'job_control')
   const selection = ['-test.run', `^(${names.join('|')})$`]
   return { argv: [program, '-test.v', '-test.short'], cwd, selection }
 }
@@ -114,7 +114,9 @@ if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href)
   for (const suite of process.argv.slice(2)) {
     const { expected, failed, log } = await compareSuite(suite)
     console.error(log)
-    for (const name of failed) console.log(`${name}: ${EXCEPTIONS[name] ?? 'UNEXPLAINED'}`)
+    for (const name of failed)
+      console.log(`${name}: ${VIRTUAL_TIME_EXCLUSIONS[name] ?? 'UNEXPLAINED'}`)
     console.log(`${expected.length - failed.length} of ${expected.length} tests pass`)
-    if (expected.length === 0 || failed.some((name) => !(name in EXCEPTIONS))) process.exitCode = 1
+    if (expected.length === 0 || failed.some((name) => !(name in VIRTUAL_TIME_EXCLUSIONS)))
+      process.exitCode = 1
   }

@@ -6,7 +6,7 @@ import { parseCommands } from './discoveries.ts'
 import type { Check, Context, Part } from './part.ts'
 import { findState, listOpenChecks, readRecord } from './records.ts'
 import { runChecks } from './run.ts'
-import { runUntilShown } from './schism.ts'
+import { runUntilReproduced } from './schism.ts'
 import { digest, listSystemSources, root } from './sources.ts'
 
 const createFolder = (): string => {
@@ -99,7 +99,7 @@ test.each([
     },
   }
   const { maxRuns } = expected
-  const { seed } = await runUntilShown(context, {
+  const { seed } = await runUntilReproduced(context, {
     argv: ['replay', 'a-bug'],
     firstSeed: 2,
     maxRuns,

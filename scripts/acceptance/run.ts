@@ -7,7 +7,7 @@ import type { Check, Context, Part } from './part.ts'
 import { findState, writeEntry } from './records.ts'
 import { root } from './sources.ts'
 
-export interface Work {
+export interface PartChecks {
   readonly part: Part
   readonly checks: readonly Check[]
 }
@@ -65,7 +65,7 @@ const createContext = (folder: string, signal: AbortSignal, prefix: readonly str
 }
 
 /** Runs all checks, whether or not some fail. A check that `signal` interrupts leaves no result. */
-export const runChecks = async (work: readonly Work[], settings: Settings): Promise<void> => {
+export const runChecks = async (work: readonly PartChecks[], settings: Settings): Promise<void> => {
   const { jobs, records, output, signal, report } = settings
   const total = work.flatMap(({ checks }) => checks).length
   let done = 0
@@ -95,12 +95,12 @@ export const runChecks = async (work: readonly Work[], settings: Settings): Prom
     else report(`    see ${folder}`)
   }
 
-  const drain = async (queue: Work[]): Promise<void> => {
+  const drain = async (queue: PartChecks[]): Promise<void> => {
     for (let next = queue.shift(); next !== undefined; next = queue.shift())
       for (const check of next.checks) if (!signal.aborted) await runCheck(next.part, check)
   }
 
-  const select = (runs: Part['runs']): Work[] => work.filter(({ part }) => part.runs === runs)
+  const select = (runs: Part['runs']): PartChecks[] => work.filter(({ part }) => part.runs === runs)
   const waiting = select(undefined)
   await Promise.all([
     drain(select('in the background')),

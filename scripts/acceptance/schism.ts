@@ -52,7 +52,7 @@ export const describeRun = ({ outcome, anomalies: [anomaly], reasons }: RunResul
  * The number of runs in which a bug shows with a probability of 99 %, if it showed in `violations` of `runs` before. The rate is
  * estimated by Laplace's rule of succession, because a bug that showed in 2 of 2 runs need not show in every run.
  */
-export const countRunsToShow = ({ violations, runs }: ViolationCount = ONE_OF_ONE): number =>
+export const countRunsToReproduce = ({ violations, runs }: ViolationCount = ONE_OF_ONE): number =>
   Math.ceil(Math.log(0.01) / Math.log(1 - (violations + 1) / (runs + 2)))
 
 const ONE_OF_ONE = { violations: 1, runs: 1 }
@@ -65,7 +65,7 @@ export interface Search {
 }
 
 /** Runs one seed after the other until the anomaly shows. Returns that seed, if any. */
-export const runUntilShown = async (
+export const runUntilReproduced = async (
   context: Context,
   { argv, firstSeed, maxRuns, isWanted }: Search,
 ): Promise<{ readonly seed?: number; readonly note: string }> => {

@@ -9,7 +9,7 @@ import {
   runInShop,
   SCHISM,
   SHOP_EXAMPLE,
-  SHOP_MISTAKES,
+  SHOP_SEEDED_BUGS,
 } from '../../harness/testing/shop.ts'
 import type { Check, Outcome, Part } from './part.ts'
 import { digest } from './sources.ts'
@@ -19,7 +19,12 @@ const MAX_RUNS = 3
 const BACKENDS = ['docker', 'lockstep']
 const TEMPLATE = '--compose compose.yaml compose.template.yaml --client antithesis'
 /** The correct shop gets every fault that shows a mistake, and the usual ones. */
-const ALL_FAULTS = [...SHOP_MISTAKES.map(({ fault }) => fault), 'partition', 'pause', 'kill'].join()
+const ALL_FAULTS = [
+  ...SHOP_SEEDED_BUGS.map(({ fault }) => fault),
+  'partition',
+  'pause',
+  'kill',
+].join()
 
 const sources = readdirSync(SHOP_EXAMPLE, { recursive: true, encoding: 'utf8' })
   .map((name) => join(SHOP_EXAMPLE, name))
@@ -127,7 +132,7 @@ const huntAndKeep = async (shop: string, bug: string): Promise<Outcome> => {
   }
 }
 
-const [NO_LOCK] = SHOP_MISTAKES
+const [NO_LOCK] = SHOP_SEEDED_BUGS
 
 export const shop: Part = {
   name: 'shop',
@@ -135,7 +140,7 @@ export const shop: Part = {
     ...BACKENDS.flatMap((backend) => {
       const words = `--backend ${backend} --time-limit 10`
       return [
-        ...SHOP_MISTAKES.map(({ bug, fault, invariant }) =>
+        ...SHOP_SEEDED_BUGS.map(({ bug, fault, invariant }) =>
           defineCheck(`${bug} on ${backend}`, (shop) =>
             catchMistake(shop, bug, `${words} --faults ${fault}`, invariant),
           ),

@@ -26,7 +26,7 @@ const lacksToolchain = ({ note }: TestOutcome): boolean =>
 export const isAvoidableSkip = (test: TestOutcome): boolean =>
   test.state === 'skipped' && !lacksToolchain(test)
 
-export const formatClosingLines = (
+export const formatSuiteSummary = (
   tests: readonly TestOutcome[],
   { seed, unusedTools, unportable }: TestRunFacts,
 ): readonly string[] => {

@@ -4,12 +4,12 @@
  */
 import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node'
 import {
-  formatClosingLines,
+  formatSuiteSummary,
   isAvoidableSkip,
   type TestOutcome,
   type TestRunFacts,
 } from './closing-lines.ts'
-import { mustRunEveryTest, type Tool, toolWords } from './tools.ts'
+import { allToolNames, mustRunEveryTest, type Tool } from './tools.ts'
 
 const MIN_PROGRESS_INTERVAL_MS = 30_000
 
@@ -61,7 +61,7 @@ export class ShortReporter extends DefaultReporter {
     const isLeftOut = (tool: Tool): boolean =>
       (tool === 'docker' || tool === 'browser') &&
       !this.ctx.projects.some(({ name }) => name === tool)
-    return toolWords.filter((tool) => this.facts.unusedTools.includes(tool) || isLeftOut(tool))
+    return allToolNames.filter((tool) => this.facts.unusedTools.includes(tool) || isLeftOut(tool))
   }
 
   override onTestRunEnd(...end: Parameters<DefaultReporter['onTestRunEnd']>): void {
@@ -69,7 +69,7 @@ export class ShortReporter extends DefaultReporter {
     super.onTestRunEnd(...end)
     const [modules] = end
     const facts = { ...this.facts, unusedTools: this.listUnusedTools() }
-    for (const line of formatClosingLines(modules.flatMap(listOutcomes), facts)) this.log(line)
+    for (const line of formatSuiteSummary(modules.flatMap(listOutcomes), facts)) this.log(line)
 
     const withSkips = modules.filter((module) => listOutcomes(module).some(isAvoidableSkip))
     if (!mustRunEveryTest || withSkips.length === 0) return

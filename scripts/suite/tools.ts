@@ -25,12 +25,12 @@ export const tools = {
 
 export type Tool = keyof typeof tools
 
-export const toolWords = Object.keys(tools) as readonly Tool[]
+export const allToolNames = Object.keys(tools) as readonly Tool[]
 
 /** Returns the tools that this host lacks, each with the reason. */
 export const findMissingTools = async (): Promise<ReadonlyMap<Tool, string>> => {
   const missing = new Map<Tool, string>()
-  for (const tool of toolWords) {
+  for (const tool of allToolNames) {
     const reason = await tools[tool].whyMissing()
     if (reason !== undefined) missing.set(tool, reason)
   }
@@ -38,7 +38,7 @@ export const findMissingTools = async (): Promise<ReadonlyMap<Tool, string>> => 
 }
 
 /** Returns a pattern that matches the test files that need the tool. */
-export const filesThatNeed = (tool: Tool): string => `**/*.${tool}.{,*.}test.ts`
+export const testGlobForTool = (tool: Tool): string => `**/*.${tool}.{,*.}test.ts`
 
 /** `.ci/run` installs every tool, so there a missing tool or a skipped test is a failure. */
 export const mustRunEveryTest = process.env.SCHISM_EVERY_TEST === 'true'

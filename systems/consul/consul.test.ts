@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import { afterEach, describe, expect, it } from 'vitest'
 import { DefiniteError, Refused, type RegisterCall } from '../../harness/index.ts'
-import { failureOf, Loopback, onLoopback } from '../../harness/testing/loopback.ts'
+import { createLoopbackContext, failureOf, Loopback } from '../../harness/testing/loopback.ts'
 import { ConsulError, toBase64 } from './api.ts'
 import { openRegister } from './clients.ts'
 import { classifyError } from './errors.ts'
@@ -38,7 +38,7 @@ describe("Consul's compare-and-set", () => {
     const server = createServer(({ method }, answer) =>
       answer.end(JSON.stringify(method === 'GET' ? [entry] : false)),
     )
-    return openRegister(onLoopback(await loopback.listen(server)))
+    return openRegister(createLoopbackContext(await loopback.listen(server)))
   }
   const call: RegisterCall = { f: 'cas', key: 1, value: [5, 6] }
 

@@ -7,7 +7,7 @@ import {
   Refused,
   type RegisterCall,
 } from '../../harness/index.ts'
-import { failureOf, Loopback, onLoopback } from '../../harness/testing/loopback.ts'
+import { createLoopbackContext, failureOf, Loopback } from '../../harness/testing/loopback.ts'
 import { openRegister, openSet } from './clients.ts'
 import { openCommands } from './commands.ts'
 import { toBase64 } from './gateway.ts'
@@ -106,7 +106,7 @@ const serve = async (
     })
   })
   const port = await loopback.listen(server)
-  return { context: onLoopback(port), requests }
+  return { context: createLoopbackContext(port), requests }
 }
 
 const answer =

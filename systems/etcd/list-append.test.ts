@@ -2,7 +2,7 @@
 import { createServer } from 'node:http'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type ClientContext, DefiniteError, type ListAppendCall } from '../../harness/index.ts'
-import { failureOf, Loopback, onLoopback } from '../../harness/testing/loopback.ts'
+import { createLoopbackContext, failureOf, Loopback } from '../../harness/testing/loopback.ts'
 import { toBase64 } from './gateway.ts'
 import { openListAppend } from './list-append.ts'
 
@@ -99,5 +99,5 @@ const serve = async (
       else response.end(JSON.stringify({ header: {}, ...answer }))
     })
   })
-  return { context: onLoopback(await loopback.listen(server)), requests }
+  return { context: createLoopbackContext(await loopback.listen(server)), requests }
 }

@@ -2,7 +2,7 @@
 import { createServer, type ServerResponse } from 'node:http'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Client, WatchCall } from '../../harness/index.ts'
-import { failureOf, Loopback, onLoopback } from '../../harness/testing/loopback.ts'
+import { createLoopbackContext, failureOf, Loopback } from '../../harness/testing/loopback.ts'
 import { toBase64 } from './gateway.ts'
 import { openWatch } from './watch.ts'
 
@@ -37,7 +37,7 @@ const serve = async (
       for (const result of messages) response.write(`${JSON.stringify({ result })}\n`)
     })
   })
-  const client = await openWatch(onLoopback(await loopback.listen(server)))
+  const client = await openWatch(createLoopbackContext(await loopback.listen(server)))
   return { client, requests, answers }
 }
 

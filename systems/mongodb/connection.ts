@@ -18,12 +18,12 @@ import {
 export const PORT = 27017
 
 /** Where the test data is, and how to log in. */
-export interface Access {
+export interface MongoAccessConfig {
   readonly database: string
   readonly login?: { readonly username: string; readonly password: string }
 }
 
-export const builtInAccess: Access = { database: 'schism' }
+export const defaultAccessConfig: MongoAccessConfig = { database: 'schism' }
 
 const CONNECT_MS = 1000
 /** The shortest interval that the driver allows. */
@@ -45,7 +45,10 @@ export class Connection {
   }
 
   /** @throws if the server does not answer within a second, or refuses the login */
-  static async open(node: ClusterNode, { database, login }: Access): Promise<Connection> {
+  static async open(
+    node: ClusterNode,
+    { database, login }: MongoAccessConfig,
+  ): Promise<Connection> {
     const { host, port } = node.endpoint(PORT)
     const { MongoClient } = await driver.load()
     const client = new MongoClient(`mongodb://${isIPv6(host) ? `[${host}]` : host}:${port}`, {
@@ -80,13 +83,13 @@ export class Connection {
 /** Queries one server on a new connection. @throws errors prefixed with the server's name */
 export const queryServer = <T>(
   node: ClusterNode,
-  limits: TimeoutOptions & { readonly access?: Access },
+  limits: TimeoutOptions & { readonly access?: MongoAccessConfig },
   question: (connection: Connection) => T | Promise<T>,
 ): Promise<T> =>
   prefixErrorsWithNode(
     node,
     withConnection(
-      () => Connection.open(node, limits.access ?? builtInAccess),
+      () => Connection.open(node, limits.access ?? defaultAccessConfig),
       limits,
       async (connection) => question(connection),
     ),
@@ -101,7 +104,7 @@ const typesByPreference = {
 
 export type ReadPreference = keyof typeof typesByPreference
 
-export const isSuitable = (
+export const matchesReadPreference = (
   { type }: Pick<Connection, 'type'>,
   preference: ReadPreference,
 ): boolean => typesByPreference[preference].some((suitable) => suitable === type)
@@ -113,14 +116,14 @@ export const isSuitable = (
 export const findServer = async (
   [first, ...others]: readonly ClusterNode[],
   preference: ReadPreference,
-  access: Access,
+  access: MongoAccessConfig,
 ): Promise<Connection> => {
   const reasons: string[] = []
   let isFound = false
   const attempt = async (node: ClusterNode): Promise<Connection> => {
     try {
       const connection = await Connection.open(node, access)
-      if (!isFound && isSuitable(connection, preference)) {
+      if (!isFound && matchesReadPreference(connection, preference)) {
         isFound = true
         return connection
       }

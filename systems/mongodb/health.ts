@@ -2,7 +2,12 @@
 import type { ClusterNode, WallTime } from '../../harness/index.ts'
 import { findPrimaries } from '../shared/health.ts'
 import { COLLECTIONS } from './clients.ts'
-import { type Access, builtInAccess, type Connection, queryServer } from './connection.ts'
+import {
+  type Connection,
+  defaultAccessConfig,
+  type MongoAccessConfig,
+  queryServer,
+} from './connection.ts'
 import { hostOf } from './nodes.ts'
 
 export const STATUS_MS = 1500
@@ -85,7 +90,7 @@ export const findReplicaSetPrimaries = (
 export const readWallTime = (
   node: ClusterNode,
   signal: AbortSignal,
-  access: Access = builtInAccess,
+  access: MongoAccessConfig = defaultAccessConfig,
 ): Promise<WallTime> =>
   queryServer(node, { limitMs: STATUS_MS, signal, access }, async (connection) => {
     const { localTime } = await connection.run<{ localTime: Date }>({ isMaster: 1 })

@@ -2,14 +2,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { RunningCluster } from '../../harness/backends/cluster.ts'
 import { dockerCluster } from '../../harness/backends/docker/docker.ts'
-import { readOwnOptions } from '../../harness/base/options.ts'
+import { readDeclaredOptions } from '../../harness/base/options.ts'
 import type { ClusterNode, Json, Target } from '../../harness/index.ts'
 import protocol from '../protocols/mongodb.ts'
 import { openCommands } from './commands.ts'
 import system from './mongodb/index.ts'
 
 const never = new AbortController().signal
-const options = readOwnOptions(system, { failpoints: 'yes' })
+const options = readDeclaredOptions(system, { failpoints: 'yes' })
 
 describe('a MongoDB replica set', () => {
   let cluster: RunningCluster

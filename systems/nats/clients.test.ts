@@ -7,7 +7,7 @@ import {
   Refused,
   type RegisterCall,
 } from '../../harness/index.ts'
-import { failureOf, Loopback, onLoopback } from '../../harness/testing/loopback.ts'
+import { createLoopbackContext, failureOf, Loopback } from '../../harness/testing/loopback.ts'
 import { openRegister, openSet } from './clients.ts'
 
 const never = new AbortController().signal
@@ -147,7 +147,7 @@ const serve = async (
     })
   })
   const port = await loopback.listen(server)
-  return { context: onLoopback(port, { reads: 'leader' }), messages }
+  return { context: createLoopbackContext(port, { reads: 'leader' }), messages }
 }
 
 /** Parses the first complete command in the buffer: one line, plus a body for PUB and HPUB. */

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { RunningCluster } from '../../harness/backends/cluster.ts'
 import { dockerCluster } from '../../harness/backends/docker/docker.ts'
-import { readOwnOptions } from '../../harness/base/options.ts'
+import { readDeclaredOptions } from '../../harness/base/options.ts'
 import {
   type Call,
   DefiniteError,
@@ -75,7 +75,7 @@ const together: System = {
 const target = (cluster: Pick<RunningCluster, 'nodes'>, name: Name): Target => ({
   cluster: cluster as RunningCluster,
   node: cluster.nodes.find((node) => node.name === name)!,
-  options: readOwnOptions({ options: {}, ...servers[name].protocol }, {}),
+  options: readDeclaredOptions({ options: {}, ...servers[name].protocol }, {}),
   environment: servers[name].environment,
   command: [],
   argument: '',

@@ -5,7 +5,7 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../../checkers/core/checker.ts'
 import { createFileContentsChecker } from '../../checkers/data-types/file-contents.ts'
-import { typesOf } from '../../checkers/testing/verdicts.ts'
+import { listAnomalyTypes } from '../../checkers/testing/verdicts.ts'
 import readYourWrites from '../../checkers/weak-consistency/read-your-writes.ts'
 import type { OptionTexts, PlannedEpisode } from '../../harness/index.ts'
 import { drawRun, huntFactory, listInvalidRuns, simulateRun } from '../../harness/testing/trials.ts'
@@ -56,7 +56,7 @@ test('retried appends leave permitted duplicates in the paper’s GFS, and none 
   const stall = { at: 0.3, for: 1, fault: 'disk-stall', plan: { targets: ['n2'] } }
   for (const [variant, anomalies] of Object.entries({ paper: ['duplicated'], strict: [] })) {
     const { outcome, simulated } = await simulateWorkload('gfs', 'files', { variant }, stall)
-    expect([outcome, typesOf(exactlyOnce(simulated.history, unlimited))]).toEqual([
+    expect([outcome, listAnomalyTypes(exactlyOnce(simulated.history, unlimited))]).toEqual([
       'valid',
       anomalies,
     ])

@@ -7,7 +7,7 @@ import {
   Refused,
   type RegisterCall,
 } from '../../harness/index.ts'
-import { failureOf, Loopback, onLoopback } from '../../harness/testing/loopback.ts'
+import { createLoopbackContext, failureOf, Loopback } from '../../harness/testing/loopback.ts'
 import { clients } from './clients.ts'
 import { FrameSplitter, JuteReader, JuteWriter, opcodes } from './protocol.ts'
 
@@ -149,5 +149,5 @@ const serve = async (
     })
   })
   const port = await loopback.listen(server)
-  return { context: onLoopback(port, { reads: 'sync' }), requests }
+  return { context: createLoopbackContext(port, { reads: 'sync' }), requests }
 }

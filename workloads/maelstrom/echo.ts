@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { type Rule, withRules } from '../../checkers/core/rule.ts'
-import { successes } from '../../checkers/rules/situations.ts'
+import { successfulOperations } from '../../checkers/rules/situations.ts'
 import { createStatsChecker } from '../../checkers/run/stats.ts'
 import { defineChecker, makeVerdict } from '../../checkers/shared/define-checker.ts'
 import { iterate } from '../../harness/run/generators/index.ts'
@@ -21,7 +21,7 @@ const rule: Rule = {
   says: 'the answer has the payload of the request',
   broken: 'answered with another payload than it was sent',
   source: "Maelstrom's echo workload",
-  situation: successes,
+  situation: successfulOperations,
 }
 
 const echo = withRules(

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Verdict } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { withRules } from '../../checkers/core/rule.ts'
-import { excuseDivergence } from '../../checkers/run/slow-host.ts'
+import { findSlowHostVerdict } from '../../checkers/run/slow-host.ts'
 import { readObservations } from '../../checkers/shared/fault-events.ts'
 import {
   type Body,
@@ -155,7 +155,7 @@ export const unknownUnlessSettled = (check: Checker): Checker =>
     )
     if (hasEnded && verdict.valid !== false) return verdict
     const unknownVerdict: Verdict | undefined = hasEnded
-      ? excuseDivergence(history)
+      ? findSlowHostVerdict(history)
       : { valid: 'unknown', reason: 'the run ended before its final reads' }
     if (unknownVerdict === undefined) return verdict
     const invented =

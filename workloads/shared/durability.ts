@@ -7,7 +7,7 @@
  */
 
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import { countedAs, type Rule, withRules } from '../../checkers/core/rule.ts'
+import { type Rule, situationFromStat, withRules } from '../../checkers/core/rule.ts'
 import {
   defineChecker,
   explainMissingFinalReads,
@@ -160,7 +160,7 @@ const rule: Rule = {
   says: 'the writes of a committed transaction are there at the end',
   broken: 'lost the writes of committed transactions',
   source: 'Härder and Reuter 1983',
-  situation: countedAs('keysRead', 'a final read of a key'),
+  situation: situationFromStat('keysRead', 'a final read of a key'),
   isOfModel: true,
 }
 

@@ -9,7 +9,7 @@ import causalConvergence from '../../checkers/weak-consistency/causal-convergenc
 import consistentPrefix from '../../checkers/weak-consistency/consistent-prefix.ts'
 import { createEventualChecker } from '../../checkers/weak-consistency/eventual/index.ts'
 import readAfterWrite from '../../checkers/weak-consistency/read-after-write.ts'
-import { atLevel } from '../../checkers/weak-consistency/spectrum/at-level.ts'
+import { withLevelFallback } from '../../checkers/weak-consistency/spectrum/at-level.ts'
 import type { Checker, Key, Plan, RegisterCall } from '../../harness/index.ts'
 import { milliseconds, readKeys, untilAgreed } from '../../harness/run/generators/index.ts'
 import { listReadCalls } from './keys.ts'
@@ -24,7 +24,7 @@ export const selectRegisterCheckers = (
 ): Readonly<Record<string, Checker>> => {
   // If written values repeat, a level's checker may return unknown. `atLevel` then infers the verdict from stronger and weaker levels.
   const withFallback = (name: string, check: Checker | string) => ({
-    [name]: atLevel(name, check as Checker, model),
+    [name]: withLevelFallback(name, check as Checker, model),
   })
   const eventual = createEventualChecker({ order: findWriteOrder(level) })
   const writes = model.registers?.cas ? { 'linearizable-writes': linearizableWrites(model) } : {}

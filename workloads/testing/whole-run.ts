@@ -18,16 +18,16 @@ import { TestRun } from '../../harness/run/test-run.ts'
 import { containerlessSystemFields } from '../../harness/targets/containerless.ts'
 import type { Reason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
-import type { Serve, World } from './mutants/store.ts'
+import type { CallHandler, World } from './mutants/store.ts'
 
-export type Time = 'virtual' | 'real'
+export type TimeMode = 'virtual' | 'real'
 
 export interface StoreRun {
   readonly catalog: Catalog
   readonly workload: Workload
   readonly promise: ConsistencyModel
-  readonly time: Time
-  readonly open: (world: World) => Serve<never>
+  readonly time: TimeMode
+  readonly open: (world: World) => CallHandler<never>
   /** Whatever is not here has its default. */
   readonly request?: Partial<RunRequest>
   /** Called when the main phase is over. From then on, the run mostly waits. */
@@ -74,7 +74,7 @@ const createSystem = ({ workload, promise, open }: StoreRun, clock: Clock): Syst
   }
 }
 
-const createEnvironment = (time: Time): Environment => {
+const createEnvironment = (time: TimeMode): Environment => {
   const scheduler = new Scheduler()
   const clock = time === 'real' ? realClock() : scheduler
   const cluster: RunningCluster = {

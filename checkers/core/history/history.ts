@@ -22,7 +22,7 @@ export class HistoryError extends Error {
 }
 
 /** The placeholder error of a failed operation for which the history records no reason. */
-export const UNEXPLAINED = 'no reason given'
+export const NO_REASON_GIVEN = 'no reason given'
 
 /** Event types as stored in the `type` column. */
 export const INVOKE = 0
@@ -288,7 +288,7 @@ export class HistoryBuilder<C extends Call = Call> {
       if (this.type[position] !== FAIL || this.process[position] === NEMESIS) continue
       if (this.errors.has(position)) continue
       const saw = this.f[position] === cas && this.value.listLength(position) >= 3
-      if (!saw) this.errors.set(position, UNEXPLAINED)
+      if (!saw) this.errors.set(position, NO_REASON_GIVEN)
     }
   }
 

@@ -1,10 +1,10 @@
 /** Extracts the accounts from a bank history: when each was opened, and which balances each read returned. */
 
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
-import { NotInModel } from '../../core/model.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import { listFieldNames } from '../../shared/key-names.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 
 /** Balances by account; null if the read returned no balance for the account. */
 export type Balances = ReadonlyMap<string, number | null>
@@ -36,9 +36,9 @@ export interface Accounts {
 
 /**
  * Collects the opened accounts, the recipients of transfers and the successful reads. O(total length of the reads).
- * @throws NotInModel
+ * @throws UnsupportedOperationError
  */
-export const readAccounts = (history: History, meter: Meter): Accounts => {
+export const readAccounts = (history: History, meter: ResourceMeter): Accounts => {
   const { type, process, partner, f } = history.columns
   const opened = new Map<string, Account>()
   const credited = new Map<string, number>()
@@ -86,7 +86,7 @@ const openAccounts = (
     if (before === undefined) opened.set(name, { balance, from: position, known })
     else if (before.balance === balance) before.known = Math.min(before.known, known)
     else
-      throw new NotInModel(
+      throw new UnsupportedOperationError(
         `operation ${history.columns.index[position]}: opens ${name} with ${balance}, and operation ` +
           `${history.columns.index[before.from]} with ${before.balance}: expected one opening balance`,
       )
@@ -100,7 +100,7 @@ const readBalances = (history: History, position: number): Balances => {
   if (entries?.every(([, balance]) => balance === null || typeof balance === 'number'))
     return new Map(entries as [string, number | null][])
   const { index } = history.columns
-  throw new NotInModel(
+  throw new UnsupportedOperationError(
     `operation ${index[position]}: value ${JSON.stringify(value)}: expected balances by account`,
   )
 }

@@ -3,16 +3,19 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
 import { bankHistories, corruptBalance } from '../../testing/banks.ts'
-import { lines } from '../../testing/histories.ts'
+import { parseHistoryLines } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { typesOf } from '../../testing/verdicts.ts'
+import { listAnomalyTypes } from '../../testing/verdicts.ts'
 import { bankChecker, createBankChecker } from './index.ts'
 
 const numRuns = propertyRuns(200)
 
 const opened = ['0 invoke open {"a":10,"b":10}', '0 ok open {"a":10,"b":10}']
 const historyWithReads = (...values: readonly string[]) =>
-  lines(...opened, ...values.flatMap((value) => ['1 invoke read', `1 ok read ${value}`]))
+  parseHistoryLines(
+    ...opened,
+    ...values.flatMap((value) => ['1 invoke read', `1 ok read ${value}`]),
+  )
 
 describe('the bank checker', () => {
   test('accepts reads that all show the same total', () => {
@@ -24,13 +27,13 @@ describe('the bank checker', () => {
     ['wrong-total', '{"a":4,"b":10}'],
     ['negative-value', '{"a":-1,"b":21}'],
   ])('reports %s for a read of %s', (type, value) => {
-    expect(typesOf(bankChecker(historyWithReads(value), unlimited))).toEqual([type])
+    expect(listAnomalyTypes(bankChecker(historyWithReads(value), unlimited))).toEqual([type])
   })
 
   test('with staleReads, accepts a read without accounts only if a later read shows them', () => {
     const check = createBankChecker({}, { staleReads: true })
     expect(check(historyWithReads('{}', '{"a":4,"b":16}'), unlimited).valid).toBe(true)
-    expect(typesOf(check(historyWithReads('{"a":4,"b":16}', '{}'), unlimited))).toContain(
+    expect(listAnomalyTypes(check(historyWithReads('{"a":4,"b":16}', '{}'), unlimited))).toContain(
       'missing-account',
     )
   })
@@ -41,12 +44,12 @@ describe('the bank checker', () => {
   })
 
   test('reports an account without a balance, and an account that was never opened', () => {
-    expect(typesOf(bankChecker(historyWithReads('{"a":20,"b":null}'), unlimited))).toEqual([
-      'nil-balance',
-    ])
-    expect(typesOf(bankChecker(historyWithReads('{"a":10,"b":4,"c":6}'), unlimited))).toEqual([
-      'unexpected-key',
-    ])
+    expect(listAnomalyTypes(bankChecker(historyWithReads('{"a":20,"b":null}'), unlimited))).toEqual(
+      ['nil-balance'],
+    )
+    expect(
+      listAnomalyTypes(bankChecker(historyWithReads('{"a":10,"b":4,"c":6}'), unlimited)),
+    ).toEqual(['unexpected-key'])
   })
 
   test('reports the worst read and the number of wrong reads', () => {
@@ -69,7 +72,7 @@ describe('the bank checker', () => {
 
   test('expects the most frequent total if the history has no open', () => {
     const read = (value: string) => ['1 invoke read', `1 ok read ${value}`]
-    const history = lines(
+    const history = parseHistoryLines(
       ...read('{"0":5,"1":6}'),
       ...read('{"0":4,"1":6}'),
       ...read('{"0":5,"1":5}'),
@@ -81,7 +84,7 @@ describe('the bank checker', () => {
   })
 
   test('ignores an open that failed', () => {
-    const history = lines(
+    const history = parseHistoryLines(
       '0 invoke open {"a":1}',
       '0 fail open',
       '1 invoke read',
@@ -96,11 +99,15 @@ describe('the bank checker', () => {
   })
 
   test('explains why it cannot check a history without reads, or with unknown operations or values', () => {
-    expect(bankChecker(lines(...opened), unlimited)).toMatchObject({ reason: 'no read completed' })
-    expect(bankChecker(lines('0 invoke push'), unlimited)).toMatchObject({
+    expect(bankChecker(parseHistoryLines(...opened), unlimited)).toMatchObject({
+      reason: 'no read completed',
+    })
+    expect(bankChecker(parseHistoryLines('0 invoke push'), unlimited)).toMatchObject({
       reason: expect.stringContaining('f "push": expected "read", "transfer" or "open"'),
     })
-    expect(bankChecker(lines('0 invoke read', '0 ok read "rich"'), unlimited)).toMatchObject({
+    expect(
+      bankChecker(parseHistoryLines('0 invoke read', '0 ok read "rich"'), unlimited),
+    ).toMatchObject({
       reason: expect.stringContaining('value "rich": expected balances by account'),
     })
   })
@@ -108,9 +115,15 @@ describe('the bank checker', () => {
   test('accepts balances as a list, and tolerates floating-point error', () => {
     const read = (value: string) => ['1 invoke read', `1 ok read ${value}`]
     expect(
-      bankChecker(lines(...read('[5,5]'), ...read('[4,5]'), ...read('[4,6]')), unlimited),
+      bankChecker(
+        parseHistoryLines(...read('[5,5]'), ...read('[4,5]'), ...read('[4,6]')),
+        unlimited,
+      ),
     ).toMatchObject({ anomalies: [{ type: 'wrong-total', ops: [2] }] })
-    const fractions = lines(...read('{"a":0.3,"b":0.3}'), ...read('{"a":0.1,"b":0.2,"c":0.3}'))
+    const fractions = parseHistoryLines(
+      ...read('{"a":0.3,"b":0.3}'),
+      ...read('{"a":0.1,"b":0.2,"c":0.3}'),
+    )
     expect(bankChecker(fractions, unlimited).valid).toBe(true)
   })
 
@@ -121,7 +134,12 @@ describe('the bank checker', () => {
     test.each(['null', '{}', '{"a":null,"b":null}', '{"a":5}'])(
       'a read may return %s while the open is pending',
       (value) => {
-        const before = lines(open, ...read(value), '0 ok open', ...read('{"a":5,"b":5}'))
+        const before = parseHistoryLines(
+          open,
+          ...read(value),
+          '0 ok open',
+          ...read('{"a":5,"b":5}'),
+        )
         expect(bankChecker(before, unlimited).valid).toBe(true)
       },
     )
@@ -131,21 +149,21 @@ describe('the bank checker', () => {
       ['{"b":10}', ['missing-account']],
       ['{"a":null,"b":10}', ['nil-balance']],
     ])('a read must not return %s once the open was acknowledged or observed', (value, types) => {
-      const after = bankChecker(lines(open, '0 ok open', ...read(value)), unlimited)
-      expect(typesOf(after)).toEqual(types)
-      const seen = lines(open, ...read('{"a":5,"b":5}'), ...read(value))
-      expect(typesOf(bankChecker(seen, unlimited))).toEqual(types)
+      const after = bankChecker(parseHistoryLines(open, '0 ok open', ...read(value)), unlimited)
+      expect(listAnomalyTypes(after)).toEqual(types)
+      const seen = parseHistoryLines(open, ...read('{"a":5,"b":5}'), ...read(value))
+      expect(listAnomalyTypes(bankChecker(seen, unlimited))).toEqual(types)
     })
 
     test('transfers and later opens may create more accounts', () => {
       const transfer = (type: string) => `2 ${type} transfer {"from":"a","to":"c","amount":2}`
       const more = ['2 invoke open {"d":4}', '2 ok open']
-      const history = (...text: readonly string[]) => lines(open, '0 ok open', ...text)
+      const history = (...text: readonly string[]) => parseHistoryLines(open, '0 ok open', ...text)
       const shown = read('{"a":3,"b":5,"c":2}')
       expect(bankChecker(history(transfer('invoke'), ...shown), unlimited).valid).toBe(true)
-      expect(typesOf(bankChecker(history(...shown, transfer('invoke')), unlimited))).toEqual([
-        'unexpected-key',
-      ])
+      expect(
+        listAnomalyTypes(bankChecker(history(...shown, transfer('invoke')), unlimited)),
+      ).toEqual(['unexpected-key'])
       const both = history(...read('{"a":5,"b":5}'), ...more, ...read('{"a":5,"b":5,"d":4}'))
       expect(bankChecker(both, unlimited).valid).toBe(true)
     })

@@ -21,7 +21,7 @@ import { bankRules } from '../../rules/invariants.ts'
 import { defineOptions, type PartialOptions } from '../../shared/checker-options.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { abbreviateList, pluralize } from '../../shared/format.ts'
-import { isCutOff } from '../../shared/quiescence.ts'
+import { endedBeforeFinalReads } from '../../shared/quiescence.ts'
 import { type Accounts, type BalanceRead, readAccounts, sumBalances } from './accounts.ts'
 
 const options = {
@@ -64,7 +64,7 @@ export const createBankChecker = (
       const accounts = readAccounts(history, meter)
       const { opened } = accounts
       const reads = allowed.staleReads
-        ? dropReadsBeforeOpen(accounts, allowed, isCutOff(history))
+        ? dropReadsBeforeOpen(accounts, allowed, endedBeforeFinalReads(history))
         : accounts.reads
       const summed = allowed.wrongTotals ? [] : reads
       const isOpened = opened.size > 0

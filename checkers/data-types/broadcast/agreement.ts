@@ -6,7 +6,7 @@ import { NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
 import { explainMissingFinalReads, type UnknownReason } from '../../shared/define-checker.ts'
 import { abbreviateList } from '../../shared/format.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { findFinalReads, listNodes, type ReplicaReads } from '../../shared/quiescence.ts'
 import type { BroadcastChannel, DeliveryLog } from './channel.ts'
 
@@ -28,7 +28,7 @@ export interface MissingMessage {
 export const checkAgreement = (
   channel: BroadcastChannel,
   quiescence: Quiescence,
-  meter: Meter,
+  meter: ResourceMeter,
 ): {
   /** Acknowledged messages that are missing from the final reads of every node. */
   readonly lost: readonly MissingMessage[]
@@ -97,7 +97,7 @@ class FinalReadIndex {
     channel: BroadcastChannel,
     replicas: readonly ReplicaReads[],
     isFinal: (start: number) => boolean,
-    meter: Meter,
+    meter: ResourceMeter,
   ) {
     const { reads, messages } = channel
     this.count = new Int32Array(messages.length)

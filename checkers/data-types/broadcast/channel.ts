@@ -9,9 +9,9 @@ import {
   OK,
 } from '../../core/history/history.ts'
 import { internKey } from '../../core/maps.ts'
-import { NotInModel, type Primitive, primitive, show } from '../../core/model.ts'
+import { type Primitive, primitive, show, UnsupportedOperationError } from '../../core/model.ts'
 import { readList, unexpectedOperationError } from '../../shared/define-checker.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { type CompletedRead, findNodeName } from '../../shared/quiescence.ts'
 
 /** A successful read of one node: the messages that the node had delivered, in order. */
@@ -66,7 +66,10 @@ export class BroadcastChannel {
 
 const MESSAGE_BYTES = 200
 
-export const readChannels = (history: History, meter: Meter): readonly BroadcastChannel[] => {
+export const readChannels = (
+  history: History,
+  meter: ResourceMeter,
+): readonly BroadcastChannel[] => {
   const { type, process, f, key, partner } = history.columns
   const channels = new Map<number, BroadcastChannel>()
   for (let position = 0; position < history.length; position++) {
@@ -95,7 +98,7 @@ const addBroadcast = (channel: BroadcastChannel, start: number): void => {
   if (end !== NONE && type[end] === FAIL) return
   const message = channel.number(readMessage(value.at(start)))
   if (channel.starts[message] !== NONE)
-    throw new NotInModel(
+    throw new UnsupportedOperationError(
       `operation ${index[start]}: ${show(channel.messages[message]!)} is the message of operation ` +
         `${index[channel.starts[message]!]} as well`,
     )

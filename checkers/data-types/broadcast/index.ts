@@ -28,7 +28,7 @@ import { type Rule, withRules } from '../../core/rule.ts'
 import { broadcastRules } from '../../rules/messages.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import { defineChecker, makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { summarizeQuantiles } from '../../shared/quantiles.ts'
 import { explainUnhealedFault, findQuiescence } from '../../shared/quiescence.ts'
 import { checkAgreement } from './agreement.ts'
@@ -118,7 +118,7 @@ interface ChannelResult {
 const findReadAnomalies = (
   channel: BroadcastChannel,
   promise: BroadcastPromise,
-  meter: Meter,
+  meter: ResourceMeter,
   tally: (name: string, number: number) => void,
 ): readonly (Anomaly | undefined)[] => {
   const formatter = new AnomalyFormatter(channel)

@@ -3,7 +3,7 @@
  * and causal order, delivering only the later message is a violation too.
  */
 import { NONE } from '../../core/history/history.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import type { BroadcastChannel, DeliveryLog } from './channel.ts'
 
 /** An ordering violation: `read` contains the message `later`, but the message `earlier` is missing or comes after it. */
@@ -30,7 +30,7 @@ const ABSENT = 0x7fffffff
 export const findFifoViolations = (
   channel: BroadcastChannel,
   logs: readonly DeliveryLog[],
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly OrderViolation[] => {
   const { starts, acks, senders, messages } = channel
   const bySender = new Map<string, { byAck: number[]; byStart: number[] }>()
@@ -72,7 +72,7 @@ export const findFifoViolations = (
 export const findCausalViolations = (
   channel: BroadcastChannel,
   logs: readonly DeliveryLog[],
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly OrderViolation[] =>
   searchLogs(channel, logs, meter, (indexInLog, read) => {
     const found: OrderViolation[] = []
@@ -90,7 +90,7 @@ export const findCausalViolations = (
 export const findTotalOrderViolations = (
   channel: BroadcastChannel,
   logs: readonly DeliveryLog[],
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly OrderViolation[] =>
   searchLogs(channel, logs, meter, (indexInLog, read, before) =>
     before.flatMap((other) => {
@@ -114,7 +114,7 @@ export const findTotalOrderViolations = (
 const searchLogs = (
   channel: BroadcastChannel,
   logs: readonly DeliveryLog[],
-  meter: Meter,
+  meter: ResourceMeter,
   findInLog: (
     indexInLog: Int32Array,
     read: DeliveryLog,

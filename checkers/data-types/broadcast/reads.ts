@@ -1,6 +1,6 @@
 /** Checks individual reads for duplicates, phantoms and staleness. */
 import { NONE } from '../../core/history/history.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import type { BroadcastChannel, DeliveryLog } from './channel.ts'
 
 export interface MessageInRead {
@@ -9,7 +9,10 @@ export interface MessageInRead {
 }
 
 /** Finds messages that occur more than once in a read. Returns each message with the first read that repeats it. */
-export const findDuplicates = (channel: BroadcastChannel, meter: Meter): readonly MessageInRead[] =>
+export const findDuplicates = (
+  channel: BroadcastChannel,
+  meter: ResourceMeter,
+): readonly MessageInRead[] =>
   findMessages(
     channel,
     meter,
@@ -17,12 +20,15 @@ export const findDuplicates = (channel: BroadcastChannel, meter: Meter): readonl
   )
 
 /** Finds messages that were read before they were broadcast. Returns each message with the first read that contains it. */
-export const findPhantoms = (channel: BroadcastChannel, meter: Meter): readonly MessageInRead[] =>
+export const findPhantoms = (
+  channel: BroadcastChannel,
+  meter: ResourceMeter,
+): readonly MessageInRead[] =>
   findMessages(channel, meter, (message, { end }) => !channel.isSentBy(message, end))
 
 const findMessages = (
   channel: BroadcastChannel,
-  meter: Meter,
+  meter: ResourceMeter,
   isWanted: (message: number, read: DeliveryLog, isRepeated: boolean) => boolean,
 ): readonly MessageInRead[] => {
   const found = new Map<number, DeliveryLog>()
@@ -44,7 +50,7 @@ const findMessages = (
  */
 export const findLongestLogs = (
   channel: BroadcastChannel,
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly DeliveryLog[] => {
   const current = new Map<string, DeliveryLog>()
   const all: DeliveryLog[] = []
@@ -97,7 +103,10 @@ export interface StalenessStats {
 }
 
 /** Counts stale reads, and measures stable latencies as Jepsen's set-full does. */
-export const measureStaleness = (channel: BroadcastChannel, meter: Meter): StalenessStats => {
+export const measureStaleness = (
+  channel: BroadcastChannel,
+  meter: ResourceMeter,
+): StalenessStats => {
   const { acks, reads, history } = channel
   const { time } = history.columns
   const acked = [...acks.keys()].filter((one) => acks[one] !== NONE)

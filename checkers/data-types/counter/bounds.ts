@@ -7,10 +7,10 @@
  * For example, if +5 is acknowledged while +2 and -1 are pending, a read must return a value from 4 to 7. O(n).
  */
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
-import { NotInModel } from '../../core/model.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
 import { requireAcknowledgements } from '../../core/results.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 
 export interface OutOfBoundsRead {
   /** The history positions of the read's invocation and completion. */
@@ -38,7 +38,7 @@ export class CounterBounds {
     private readonly history: History,
     private readonly initial: number,
     private readonly mustBeCurrent: (start: number) => boolean,
-    meter: Meter,
+    meter: ResourceMeter,
   ) {
     requireAcknowledgements(history, ['add'])
     const { type, process, f } = history.columns
@@ -76,7 +76,7 @@ export class CounterBounds {
       else sums.ackedDown += amount
     }
     if (!Number.isSafeInteger(sums.triedUp) || !Number.isSafeInteger(sums.triedDown))
-      throw new NotInModel('the sum of the adds is beyond 2^53')
+      throw new UnsupportedOperationError('the sum of the adds is beyond 2^53')
   }
 
   private read(end: number): void {
@@ -96,7 +96,7 @@ export class CounterBounds {
   private requireInteger(value: unknown, start: number): number {
     if (typeof value === 'number' && Number.isSafeInteger(value)) return value
     const { f, index } = this.history.columns
-    throw new NotInModel(
+    throw new UnsupportedOperationError(
       `operation ${index[start]}: ${this.history.fs[f[start]!]} of ${JSON.stringify(value) ?? 'nothing'}: ` +
         'expected a whole number up to 2^53',
     )

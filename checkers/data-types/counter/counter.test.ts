@@ -3,13 +3,13 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { History } from '../../core/history/history.ts'
 import { countReadsOutOfBounds } from '../../testing/basics.ts'
-import { lines, restrictToOperations } from '../../testing/histories.ts'
+import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { counterChecker, createCounterChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
-const judge = (...text: readonly string[]) => counterChecker(lines(...text), unlimited)
+const judge = (...text: readonly string[]) => counterChecker(parseHistoryLines(...text), unlimited)
 
 // jepsen/test/jepsen/checker_test.clj, counter-test.
 describe("Jepsen's counter-test", () => {
@@ -97,7 +97,7 @@ test('a read may include or omit an indeterminate decrement', () => {
 
 test('each key is a separate counter, and the initial value is configurable', () => {
   const text = ['0 invoke add@x 5', '0 ok add@x 5', '0 invoke read@y', '0 ok read@y 10']
-  const history = lines(...text, '0 invoke read@x', '0 ok read@x 15')
+  const history = parseHistoryLines(...text, '0 invoke read@x', '0 ok read@x 15')
   expect(createCounterChecker({ initial: 10 })(history, unlimited).valid).toBe(true)
   expect(counterChecker(history, unlimited).valid).toBe(false)
 })
@@ -112,14 +112,16 @@ describe('an eventually consistent counter', () => {
 
   test('may be stale in all reads but the final ones', () => {
     const lagging = [...add(1), ...read(1, 0), ...add(2), ...read(1, 1)]
-    expect(final(lines(...lagging, ...read(2, 3)), unlimited)).toMatchObject({
+    expect(final(parseHistoryLines(...lagging, ...read(2, 3)), unlimited)).toMatchObject({
       valid: true,
       stats: { reads: 1 },
     })
-    expect(final(lines(...lagging, ...read(1, 3), ...read(2, 2)), unlimited)).toMatchObject({
+    expect(
+      final(parseHistoryLines(...lagging, ...read(1, 3), ...read(2, 2)), unlimited),
+    ).toMatchObject({
       anomalies: [{ type: 'too-low', ops: [0, 4, 10] }],
     })
-    expect(final(lines(...read(1, 0), ...add(1)), unlimited)).toMatchObject({
+    expect(final(parseHistoryLines(...read(1, 0), ...add(1)), unlimited)).toMatchObject({
       valid: 'unknown',
       reason: 'the counter was never read once all adds were over',
     })
@@ -127,12 +129,15 @@ describe('an eventually consistent counter', () => {
 
   test('must stay within the bounds of the attempted adds, even in a stale read', () => {
     const judge = (early: number) =>
-      final(lines(...add(2), ...add(-1), ...read(1, early), ...add(5), ...read(1, 6)), unlimited)
+      final(
+        parseHistoryLines(...add(2), ...add(-1), ...read(1, early), ...add(5), ...read(1, 6)),
+        unlimited,
+      )
     expect([-2, -1, 2, 3].map((early) => judge(early).valid)).toEqual([false, true, true, false])
   })
 
   test('must be up to date in the final read of every node', () => {
-    const events = [...lines(...add(3), ...read(1, 0), ...read(2, 3), ...read(1, 2))]
+    const events = [...parseHistoryLines(...add(3), ...read(1, 0), ...read(2, 3), ...read(1, 2))]
     const at = (nodes: readonly string[]) =>
       final(
         History.from(

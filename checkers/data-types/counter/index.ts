@@ -12,7 +12,7 @@
 
 import type { Checker, CheckerPlugin, InitialValues } from '../../core/checker.ts'
 import { type History, NEMESIS, NONE, OK } from '../../core/history/history.ts'
-import { NotInModel } from '../../core/model.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
 import { withRules } from '../../core/rule.ts'
 import { counterRules } from '../../rules/collections.ts'
 import { defineOptions, findInitialValue } from '../../shared/checker-options.ts'
@@ -89,13 +89,15 @@ const findFinalReadStarts = (history: History): ReadonlySet<number> => {
 
 /**
  * Validates the initial values.
- * @throws NotInModel if one is not an integer
+ * @throws UnsupportedOperationError if one is not an integer
  */
 const requireIntegers = (initialValues: InitialValues): InitialValues & CounterOptions => {
   const { initial, initials = {} } = initialValues
   for (const value of [initial ?? 0, ...Object.values(initials)])
     if (!Number.isSafeInteger(value))
-      throw new NotInModel(`initial state ${JSON.stringify(value)}: expected a whole number`)
+      throw new UnsupportedOperationError(
+        `initial state ${JSON.stringify(value)}: expected a whole number`,
+      )
   return initialValues as CounterOptions
 }
 

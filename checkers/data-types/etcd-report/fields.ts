@@ -1,11 +1,11 @@
 /** Reads the fields of a JSON object in an etcd report. As in Go, a missing field reads as zero, false or empty. */
-import { NotInModel } from '../../core/model.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
 
 export class FieldReader {
   private readonly fields: Readonly<Record<string, unknown>>
 
   /**
-   * All methods throw NotInModel on malformed input.
+   * All methods throw UnsupportedOperationError on malformed input.
    * @param path names the object in errors
    */
   constructor(
@@ -13,7 +13,7 @@ export class FieldReader {
     private readonly path: string,
   ) {
     if (typeof value !== 'object' || value === null || Array.isArray(value))
-      throw new NotInModel(`${path}: expected an object of etcd's robustness tests`)
+      throw new UnsupportedOperationError(`${path}: expected an object of etcd's robustness tests`)
     this.fields = value as Record<string, unknown>
   }
 
@@ -55,9 +55,9 @@ export class FieldReader {
     return all.map((one, nth) => new FieldReader(one, `${this.path}.${name}[${nth}]`))
   }
 
-  wrong(name: string, expected: string): NotInModel {
+  wrong(name: string, expected: string): UnsupportedOperationError {
     const found = JSON.stringify(this.fields[name])?.slice(0, 60) ?? 'missing'
-    return new NotInModel(`${this.path}.${name} is ${found}: expected ${expected}`)
+    return new UnsupportedOperationError(`${this.path}.${name} is ${found}: expected ${expected}`)
   }
 
   private get<T>(name: string, empty: T, fits: (value: unknown) => boolean, expected: string): T {

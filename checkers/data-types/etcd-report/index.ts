@@ -16,9 +16,9 @@ import type { Part } from '../../core/model.ts'
 import { onlyIfBroken, type Rule, withRules } from '../../core/rule.ts'
 import { watchRules } from '../../rules/messages.ts'
 import { objectRules } from '../../rules/registers.ts'
-import { successes } from '../../rules/situations.ts'
+import { successfulOperations } from '../../rules/situations.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
-import { checkLimits, runWithinLimits, unlessOutOfLimits } from '../../shared/limits.ts'
+import { checkLimits, runWithinLimits, withLimitFallback } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
 import { readOperations, restrictPart } from '../../shared/part.ts'
 import {
@@ -115,7 +115,7 @@ const findRevisionGoingBack = ({ ops, start, end, returns }: Operations): LocalA
 
 /**
  * Searches for a linearization. If there is none, reports a violation with a minimal set of watches and past reads.
- * @throws OutOfLimits unless a violation has already been found
+ * @throws LimitExceededError unless a violation has already been found
  */
 const findNonlinearizable = (whole: Operations, limits: Limits): LocalAnomaly[] => {
   const observers = findObservers(whole.ops)
@@ -131,11 +131,11 @@ const findNonlinearizable = (whole: Operations, limits: Limits): LocalAnomaly[] 
   const explain = (): void => {
     if (!violates([])) minimize(observers, violates)
   }
-  unlessOutOfLimits(explain, () => {})
+  withLimitFallback(explain, () => {})
   return [smallest.violation]
 }
 
-/** Searches for a linearization of all requests that is consistent with these observers. @throws OutOfLimits */
+/** Searches for a linearization of all requests that is consistent with these observers. @throws LimitExceededError */
 const searchWith = (
   whole: Operations,
   observers: readonly RevisionObserver[],
@@ -206,7 +206,7 @@ const describeDeadEnd = (
 /** One search explains requests and watches together, so the rules of watches only name what it finds. */
 const rules: readonly Rule[] = [
   ...Object.values(watchRules).map(onlyIfBroken),
-  { ...objectRules.linearizable, situation: successes },
+  { ...objectRules.linearizable, situation: successfulOperations },
 ]
 
 export default {

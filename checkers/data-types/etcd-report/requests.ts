@@ -46,7 +46,7 @@ export interface EtcdWatch {
   }[]
 }
 
-/** Returns undefined for an operation that neither changes nor observes the store. @throws NotInModel */
+/** Returns undefined for an operation that neither changes nor observes the store. @throws UnsupportedOperationError */
 export const readEtcdOperation = (recorded: RecordedOperation): EtcdOperation | undefined => {
   const { f, value, result, outcome } = recorded
   if (outcome === 'fail' || f === 'defragment') return undefined

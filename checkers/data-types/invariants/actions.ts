@@ -2,7 +2,7 @@
 import type { Anomaly, Checker, Rule } from '../../core/checker.ts'
 import type { Operation } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
-import { countedAs, onlyIfBroken, withRules } from '../../core/rule.ts'
+import { onlyIfBroken, situationFromStat, withRules } from '../../core/rule.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
 import { formatTime } from '../../shared/format.ts'
 import { linearizable } from '../../strong-consistency/linearizable/index.ts'
@@ -21,7 +21,7 @@ const assertionRule: Rule = onlyIfBroken({
   says: 'the assertions in the actions hold',
   broken: 'failed an assertion in an action',
   source: 'the test file',
-  situation: countedAs('ok', 'an action that succeeded'),
+  situation: situationFromStat('ok', 'an action that succeeded'),
 })
 
 const explainUntested = (
@@ -78,7 +78,7 @@ export const createLinearizableActionsChecker = (
 ): Checker =>
   asInvariant(
     name,
-    { ...countedAs('overlaps', 'two calls that overlapped'), needsTwoClients: true },
+    { ...situationFromStat('overlaps', 'two calls that overlapped'), needsTwoClients: true },
     (history, limits) => {
       const calls = listOperations(history, actions)
       const rewritten = calls.map((original) => ({

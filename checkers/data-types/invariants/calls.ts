@@ -1,7 +1,7 @@
 /** Reads the calls of a test's actions and queries from a history, and rewrites them for the checkers of other data types. */
 import type { Checker, Situation } from '../../core/checker.ts'
 import { type Call, History, type Operation } from '../../core/history/history.ts'
-import { ALL_OTHERS, withRules } from '../../core/rule.ts'
+import { MATCH_ANY_ANOMALY, withRules } from '../../core/rule.ts'
 
 /** One call of an action, as an invariant sees it. */
 export interface ActionCall<Input = unknown, Result = unknown> {
@@ -44,13 +44,13 @@ export const listCallsSeenBy = (query: Operation, actions: readonly Operation[])
     )
 
 /** An operation in the vocabulary of another checker. */
-export interface Rewritten extends Call {
+export interface TranslatedCall extends Call {
   readonly result: unknown
   readonly original: Operation
 }
 
 /** Builds a history of rewritten operations. They keep their indices, so that a proof points into the original history. */
-export const rewriteHistory = (operations: readonly Rewritten[]): History => {
+export const rewriteHistory = (operations: readonly TranslatedCall[]): History => {
   const events = operations.flatMap(({ original, f, value, result }) => {
     const { invoke, completion } = original
     // A call with a failed assertion has an unknown outcome, although its process went on. So it needs a process of its own.
@@ -76,7 +76,7 @@ export const asInvariant = (name: string, situation: Situation, check: Checker):
         broken: `broke the invariant "${name}"`,
         source: 'the test file',
         situation,
-        anomalies: ALL_OTHERS,
+        anomalies: MATCH_ANY_ANOMALY,
         isMain: true,
       },
     ],

@@ -1,8 +1,8 @@
 /** Invariants that are a condition on the answer to a query: it holds always, or once the system has settled. */
 import type { Anomaly, Checker } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
-import { NotInModel } from '../../core/model.ts'
-import { countedAs } from '../../core/rule.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
+import { situationFromStat } from '../../core/rule.ts'
 import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { formatTime, pluralize } from '../../shared/format.ts'
 import {
@@ -25,7 +25,7 @@ export interface CheckContext {
   readonly calls: readonly ActionCall[]
 }
 
-/** Returns why an answer is wrong, or undefined if it is right. @throws NotInModel if it cannot tell */
+/** Returns why an answer is wrong, or undefined if it is right. @throws UnsupportedOperationError if it cannot tell */
 export type Condition = (value: unknown, context: CheckContext) => string | undefined
 
 /** The invariant that a checker judges, and the test around it. */
@@ -57,7 +57,10 @@ export const judgeAnswer = (
   )
 }
 
-export const ANSWERS_AFTER_ACTION = countedAs('tested', 'an answer after an action had succeeded')
+export const ANSWERS_AFTER_ACTION = situationFromStat(
+  'tested',
+  'an answer after an action had succeeded',
+)
 
 /** Counts the answers that can show the effect of an action. */
 export const countAnswersAfterAction = (
@@ -68,12 +71,12 @@ export const countAnswersAfterAction = (
   return answers.filter(({ completion }) => completion!.index > first).length
 }
 
-/** Lists the successful calls of a query or an action. @throws NotInModel if it was called and never succeeded */
-export const listAnswers = (history: History, source: string): readonly Operation[] => {
+/** Lists the successful calls of a query or an action. @throws UnsupportedOperationError if it was called and never succeeded */
+export const listSuccessfulCalls = (history: History, source: string): readonly Operation[] => {
   const queries = listOperations(history, [source])
   const answers = queries.filter(({ outcome }) => outcome === 'ok')
   if (answers.length > 0 || queries.length === 0) return answers
-  throw new NotInModel(explainNoAnswer(`"${source}"`, queries))
+  throw new UnsupportedOperationError(explainNoAnswer(`"${source}"`, queries))
 }
 
 /** A proof names at most this many calls beside the wrong answer. */
@@ -128,7 +131,7 @@ export const createAlwaysChecker = (
       const { name, actions: names } = context
       const actions = listOperations(history, names)
       // `createActionsChecker` reports the failed assertions of actions.
-      const answers = listAnswers(history, source).filter(
+      const answers = listSuccessfulCalls(history, source).filter(
         (one) => source === name || toActionCall(one).outcome === 'ok',
       )
       let undecided: string | undefined
@@ -139,7 +142,7 @@ export const createAlwaysChecker = (
           return problem === undefined ? [] : [{ answer, problem }]
         } catch (error) {
           // One answer that cannot be judged must not hide a violation in another.
-          if (!(error instanceof NotInModel)) throw error
+          if (!(error instanceof UnsupportedOperationError)) throw error
           undecided ??= `"${name}": ${error.message}`
           return []
         }
@@ -169,7 +172,7 @@ export const createEventuallyChecker = (
 ): Checker =>
   asInvariant(
     context.name,
-    countedAs('tested', 'an answer with content after the last fault'),
+    situationFromStat('tested', 'an answer with content after the last fault'),
     defineChecker(`"${context.name}"`, (history) => {
       const actions = listOperations(history, context.actions)
       const final = readFinalAnswers(history, context)

@@ -2,7 +2,7 @@
 
 import type { Checker } from '../../core/checker.ts'
 import type { Operation } from '../../core/history/history.ts'
-import { NotInModel } from '../../core/model.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
 import { formatTime } from '../../shared/format.ts'
 import { runWithinLimits } from '../../shared/limits.ts'
 import { sumBalances } from '../bank/accounts.ts'
@@ -12,7 +12,7 @@ import {
   ANSWERS_AFTER_ACTION,
   countAnswersAfterAction,
   type InvariantContext,
-  listAnswers,
+  listSuccessfulCalls,
   proveFirstWrong,
 } from './conditions.ts'
 
@@ -37,7 +37,7 @@ export const createConservedChecker = (
 ): Checker =>
   asInvariant(context.name, ANSWERS_AFTER_ACTION, (history, limits) =>
     runWithinLimits(`"${context.name}"`, () => {
-      const answers = listAnswers(history, source)
+      const answers = listSuccessfulCalls(history, source)
       const reads = answers.flatMap((original) => {
         const result = readAmounts(original)
         return result === undefined ? [] : [{ original, f: 'read', value: null, result }]
@@ -62,7 +62,7 @@ export const createConservedChecker = (
       }
       const odd = answers.find((answer) => readAmounts(answer) === undefined)
       if (odd === undefined) return { ...verdict, stats }
-      throw new NotInModel(
+      throw new UnsupportedOperationError(
         `the answer was ${quoteValue(odd.completion!.value)}, expected a number, or numbers in a list or an object`,
       )
     }),

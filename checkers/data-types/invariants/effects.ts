@@ -10,8 +10,8 @@ import type { Anomaly, Checker } from '../../core/checker.ts'
 import type { Operation } from '../../core/history/history.ts'
 import { formatValue } from '../../core/js-values.ts'
 import { appendTo } from '../../core/maps.ts'
-import { NotInModel } from '../../core/model.ts'
-import { countedAs } from '../../core/rule.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
+import { situationFromStat } from '../../core/rule.ts'
 import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { abbreviateList, formatTime, pluralize } from '../../shared/format.ts'
 import { runWithinLimits } from '../../shared/limits.ts'
@@ -38,13 +38,15 @@ const groupByKey = (calls: readonly Operation[], { action, keyOf }: KeyedAction)
   return byKey
 }
 
-/** @throws NotInModel */
+/** @throws UnsupportedOperationError */
 const readKeys = (answer: unknown): readonly string[] => {
   if (Array.isArray(answer)) return answer.map(toKey)
-  throw new NotInModel(`the answer was ${quoteValue(answer)}, expected a list of keys`)
+  throw new UnsupportedOperationError(
+    `the answer was ${quoteValue(answer)}, expected a list of keys`,
+  )
 }
 
-/** The keys of the acknowledged calls that an answer lacks. @throws NotInModel */
+/** The keys of the acknowledged calls that an answer lacks. @throws UnsupportedOperationError */
 export const listMissingEffects = (
   answer: unknown,
   calls: readonly Operation[],
@@ -104,7 +106,7 @@ export const hasRepeatedEffect = (
 export const createExactlyOnceChecker = (context: InvariantContext, keyed: KeyedAction): Checker =>
   asInvariant(
     context.name,
-    countedAs('acknowledged', `an acknowledged call of ${keyed.action}`),
+    situationFromStat('acknowledged', `an acknowledged call of ${keyed.action}`),
     (history, limits) =>
       runWithinLimits(`"${context.name}"`, () => {
         const final = readFinalAnswers(history, context)
@@ -114,7 +116,7 @@ export const createExactlyOnceChecker = (context: InvariantContext, keyed: Keyed
         const found = readKeys(final.last.completion!.value)
         const effects = found.filter((key) => byKey.has(key))
         if (effects.length === 0 && found.length > 0 && calls.some(isAcknowledged))
-          throw new NotInModel(
+          throw new UnsupportedOperationError(
             `the query returned keys such as ${found[0]}, but the calls have keys such as ${[...byKey.keys()][0]}`,
           )
         const adds = [...byKey].flatMap(([key, same]) =>
@@ -140,7 +142,10 @@ export const createExactlyOnceChecker = (context: InvariantContext, keyed: Keyed
 export const createIdempotenceChecker = ({ name }: InvariantContext, keyed: KeyedAction): Checker =>
   asInvariant(
     name,
-    countedAs('retries', `two acknowledged calls of ${keyed.action} with one key and a result`),
+    situationFromStat(
+      'retries',
+      `two acknowledged calls of ${keyed.action} with one key and a result`,
+    ),
     defineChecker(`"${name}"`, (history) => {
       const acknowledged = listOperations(history, [keyed.action]).filter(isAcknowledged)
       const resultOf = ({ completion }: Operation): string => formatValue(completion!.value)

@@ -24,9 +24,9 @@ import { graceOption } from '../../shared/lifetime.ts'
 import { defineRuleChecker, type RuleContext } from '../../shared/rules.ts'
 import type { JobQueueCall, JobReport } from './calls.ts'
 import { describeEffects } from './effects.ts'
-import { listOwedJobs, readJobs } from './jobs.ts'
+import { listOutstandingJobs, readJobs } from './jobs.ts'
 import { checkSafety, type Group, isContended } from './safety.ts'
-import { isReport, shapes } from './shapes.ts'
+import { isJobReport, jobCallShapes } from './shapes.ts'
 import { countSituations } from './situations.ts'
 
 /** The default grace period. It is long, because a claim must expire before another worker can take the job. */
@@ -37,7 +37,7 @@ const findLastSuccessMs = (history: History): number => {
   let last = -Infinity
   for (const { invoke, completion, outcome } of history.operations()) {
     const report = completion?.value as JobReport | null | undefined
-    if (invoke.f !== 'read' || outcome !== 'ok' || !report || !isReport(report)) continue
+    if (invoke.f !== 'read' || outcome !== 'ok' || !report || !isJobReport(report)) continue
     for (const { type, value, ms } of report.effects)
       if (type === 'end' && value.ok) last = Math.max(last, ms)
   }
@@ -82,7 +82,7 @@ const judgeGroup = (
   const heldMs = Math.max(0, ...jobs.map((job) => job.maxDelayMs)) + report.leaseMs + clockShiftMs
   const isOverdue =
     updates.length > 0 && isAfter(heldMs + graceMs) && report.ms - lastSuccessMs >= graceMs
-  const open = listOwedJobs(report, jobs)
+  const open = listOutstandingJobs(report, jobs)
   for (const job of open) {
     const state = report.states[job.id]
     if (report.rules.merges !== undefined) {
@@ -118,7 +118,7 @@ export const createJobQueueChecker = (graceMs: number): Checker =>
     const lastSuccessMs = findLastSuccessMs(history)
     const clockShiftMs = findClockShiftMs(history)
     const around = { graceMs, lastSuccessMs, trustsClocks, clockShiftMs, contendedByMode }
-    const check = defineRuleChecker<JobQueueCall>('job-queue', shapes, (group) =>
+    const check = defineRuleChecker<JobQueueCall>('job-queue', jobCallShapes, (group) =>
       judgeGroup(group, around),
     )
     const verdict = check(history, limits)

@@ -5,7 +5,7 @@ import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { ModelQueue, type QueueBug, queueBugs } from '../../testing/job-queues.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
-import { typesOf } from '../../testing/verdicts.ts'
+import { listAnomalyTypes } from '../../testing/verdicts.ts'
 import type { JobEffect, JobReport, JobRules } from './calls.ts'
 import { createJobQueueChecker } from './index.ts'
 import { isGroupSettled } from './jobs.ts'
@@ -28,7 +28,7 @@ const check = (events: readonly EventInput[]) =>
 
 const judge = (report: JobReport, readAtS = 1): string => {
   const verdict = check(toEvents(report, readAtS))
-  return verdict.valid === false ? typesOf(verdict).join() : String(verdict.valid)
+  return verdict.valid === false ? listAnomalyTypes(verdict).join() : String(verdict.valid)
 }
 
 const choices = (minLength: number, maxLength: number) =>
@@ -352,7 +352,7 @@ describe('what the clients asked for', () => {
       })),
     )
     const verdict = check([...faults, ...events, ...toEvents({ ...report, effects }, 9).slice(-2)])
-    return verdict.valid === false ? typesOf(verdict).join() : String(verdict.valid)
+    return verdict.valid === false ? listAnomalyTypes(verdict).join() : String(verdict.valid)
   }
   const add = (job: number, type: Call[1] = 'ok', delayMs = 0): Call => [
     'add',

@@ -75,7 +75,7 @@ export const findAcceptance = ({ accepted, runs: [run] }: Job): JobEffect | unde
   isBefore(accepted, run?.start) ? accepted : (run?.start ?? accepted)
 
 /** The jobs whose work the library has taken on but not finished, or whose state the report leaves open. */
-export const listOwedJobs = (
+export const listOutstandingJobs = (
   { rules, states }: JobReport,
   jobs: readonly Job[],
 ): readonly Job[] => {
@@ -95,6 +95,6 @@ export const listOwedJobs = (
 
 /** Whether a further read could still change the verdict on this group. */
 export const isGroupSettled = (report: JobReport): boolean =>
-  listOwedJobs(report, readJobs(report)).every(
+  listOutstandingJobs(report, readJobs(report)).every(
     ({ id }) => report.rules.merges === undefined && (report.states[id] ?? 'pending') !== 'pending',
   )

@@ -23,7 +23,7 @@ const describeStart = ({ job, start }: Run): string =>
   `attempt ${start.value.attempt} of job ${job.id} started on ${start.by} (effect ${start.seq})`
 
 /** Whether no claim on the job can have expired before the effect. */
-export const isProtected = (
+export const isWithinJobLease = (
   { report, trustsClocks }: Group,
   { add, minDelayMs }: Job,
   { ms }: JobEffect,
@@ -48,7 +48,7 @@ const checkAttemptOrder = (group: Group, run: Run): void => {
     (other) => isBefore(other.start, start) && other.start.value.attempt > start.value.attempt,
   )
   // A library may count the attempts of merged jobs together.
-  if (later && !job.cancel && !group.report.rules.merges && isProtected(group, job, start))
+  if (later && !job.cancel && !group.report.rules.merges && isWithinJobLease(group, job, start))
     group.flag(
       'claimed-twice',
       `${describeStart(run)} after attempt ${later.start.value.attempt}, and no claim can have expired`,
@@ -65,7 +65,7 @@ const checkCancellation = (group: Group, run: Run): void => {
     (earlier) =>
       earlier.start.value.attempt < start.value.attempt && isBefore(cancelled, earlier.end),
   )
-  if (isNewClaim && isProtected(group, job, start))
+  if (isNewClaim && isWithinJobLease(group, job, start))
     group.flag(
       'ran-after-cancellation',
       `${describeStart(run)}, although the job was cancelled before the previous attempt ended (effect ${cancelled!.seq})`,
@@ -85,7 +85,7 @@ const checkJob = (group: Group, job: Job): void => {
     if (job.duplicate)
       flag('phantom', `${describeStart(run)}, but it was rejected as a duplicate`, job)
     else if (job.isRefused) flag('phantom', `${describeStart(run)}, but its add had failed`, job)
-    if (isBefore(job.removed, start) && isProtected(group, job, start))
+    if (isBefore(job.removed, start) && isWithinJobLease(group, job, start))
       flag(
         'ran-after-removal',
         `${describeStart(run)} after its removal (effect ${job.removed!.seq})`,
@@ -128,12 +128,12 @@ const checkOverlaps = (group: Group): void => {
   // Cancelling a job may free its slot while its handler still runs.
   const runs = jobs.filter(({ cancel }) => cancel === undefined).flatMap((job) => job.runs)
   for (const run of runs) {
-    if (!isProtected(group, run.job, run.start)) continue
+    if (!isWithinJobLease(group, run.job, run.start)) continue
     const others = runs.filter(
       ({ job, start, end }) =>
         isBefore(start, run.start) &&
         isBefore(run.start, end) &&
-        isProtected(group, job, run.start),
+        isWithinJobLease(group, job, run.start),
     )
     const during = (some: readonly Run[]) =>
       `${describeStart(run)} while ${some.map(({ job, start }) => `job ${job.id} ran on ${start.by}`).join(' and ')}`
@@ -152,7 +152,7 @@ const checkOverlaps = (group: Group): void => {
 /** Whether the job may have been finished at the time of the effect. A later run under a valid claim proves that it was not. */
 const mayBeFinished = (group: Group, job: Job, at: JobEffect | undefined): boolean =>
   isBefore(job.success, at) &&
-  !job.runs.some(({ start }) => isBefore(at, start) && isProtected(group, job, start))
+  !job.runs.some(({ start }) => isBefore(at, start) && isWithinJobLease(group, job, start))
 
 const checkPair = (group: Group, a: Job, b: Job): void => {
   const { report, trustsClocks, flag } = group

@@ -32,7 +32,7 @@ const areRules = ({
   ['runs-again', 'latest-wins'].includes(merges) &&
   Object.keys(others).length === 0
 
-export const isReport = (report: JobReport): boolean =>
+export const isJobReport = (report: JobReport): boolean =>
   [report.rules, report.states].every((part) => typeof part === 'object' && part !== null) &&
   areRules(report.rules) &&
   [report.leaseMs, report.ms].every(Number.isFinite) &&
@@ -40,12 +40,12 @@ export const isReport = (report: JobReport): boolean =>
   Array.isArray(report.effects) &&
   report.effects.every(isEffect)
 
-export const shapes = {
+export const jobCallShapes = {
   add: ['{job, delayMs, …}', isOrder],
   cancel: ['{job}', namesJob],
   promote: ['{job}', namesJob],
   read: [
     '{rules: {concurrency?, ordered?, unique?, merges?}, leaseMs, states, effects, ms}',
-    isReport,
+    isJobReport,
   ],
 } as const

@@ -1,6 +1,6 @@
 /** Counts how often one group of jobs put each rule to the test. The names are those that `checkers/rules/work.ts` reads. */
 import { isBefore, type Job } from './jobs.ts'
-import { CLOCK_ERROR_MS, type Group, isContended, isProtected } from './safety.ts'
+import { CLOCK_ERROR_MS, type Group, isContended, isWithinJobLease } from './safety.ts'
 
 const wasCancelledWhileRunning = ({ outcomes, runs }: Job): boolean =>
   outcomes.some(
@@ -20,7 +20,7 @@ export const countSituations = (group: Group): Readonly<Record<string, number>> 
   return {
     jobs: countJobs(({ accepted }) => accepted),
     runs: runs.length,
-    protectedRuns: runs.filter(({ job, start }) => isProtected(group, job, start)).length,
+    protectedRuns: runs.filter(({ job, start }) => isWithinJobLease(group, job, start)).length,
     throws: runs.filter(({ end }) => end?.value.ok === false).length,
     refusals: countJobs(({ isRefused, duplicate }) => isRefused || duplicate),
     outcomes: countJobs(({ outcomes }) => outcomes.length > 0),

@@ -3,7 +3,7 @@
  * holding. Holdings are returned in the order of those acknowledgements.
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
-import { NotInModel } from '../../core/model.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
 import {
   isRenewed,
   type LockOwner,
@@ -12,7 +12,7 @@ import {
 } from '../../models/locks/operations.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import type { ExactNumber } from '../../shared/exact-numbers.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { getRecordedOperation } from '../../shared/part.ts'
 import { binarySearch } from '../../shared/sorting.ts'
 
@@ -44,15 +44,15 @@ export interface LockHolding {
 /**
  * Returns all holdings of a history. O(n log n), because the end of each lease is found by binary search.
  * @param leaseMs the length of every lease; overrides the lease that an acquire records
- * @throws NotInModel if `leaseMs` is finite and the history has no timestamps
+ * @throws UnsupportedOperationError if `leaseMs` is finite and the history has no timestamps
  */
 export const readHoldings = (
   history: History,
-  meter: Meter,
+  meter: ResourceMeter,
   leaseMs: number | undefined,
 ): readonly LockHolding[] => {
   if (leaseMs !== undefined && leaseMs < Infinity && history.length > 0 && !history.timed)
-    throw new NotInModel('a lease needs times, and the events have none')
+    throw new UnsupportedOperationError('a lease needs times, and the events have none')
   const { type, process, f, partner } = history.columns
   const holders = new HoldingTracker(history, leaseMs)
   for (let position = 0; position < history.length; position++) {

@@ -5,13 +5,14 @@ import { type EventInput, History } from '../../core/history/history.ts'
 import mutex from '../../models/mutex.ts'
 import { linearizable } from '../../strong-consistency/linearizable/index.ts'
 import { hasFencingViolation, hasTwoHolders } from '../../testing/basics.ts'
-import { lines, restrictToOperations } from '../../testing/histories.ts'
+import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { createLockSafetyChecker, lockSafetyChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
-const judge = (...text: readonly string[]): Verdict => lockSafetyChecker(lines(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict =>
+  lockSafetyChecker(parseHistoryLines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 const okOperation = (process: number, f: string, value = ''): string[] => [
@@ -194,7 +195,10 @@ test('string tokens make the fencing order unknown, but two holders are still de
 })
 
 test('with fenced holders, two holders are counted but are not a violation', () => {
-  const history = lines(...okOperation(0, 'acquire', '1'), ...okOperation(1, 'acquire', '2'))
+  const history = parseHistoryLines(
+    ...okOperation(0, 'acquire', '1'),
+    ...okOperation(1, 'acquire', '2'),
+  )
   expect(createLockSafetyChecker({ holders: 'fenced' })(history, unlimited)).toMatchObject({
     valid: true,
     stats: { twoHolders: 1, tokens: 2 },
@@ -204,7 +208,7 @@ test('with fenced holders, two holders are counted but are not a violation', () 
 test('fenced holders need tokens', () => {
   const judgeTokens = (first: string, second: string) =>
     createLockSafetyChecker({ holders: 'fenced' })(
-      lines(...okOperation(0, 'acquire', first), ...okOperation(1, 'acquire', second)),
+      parseHistoryLines(...okOperation(0, 'acquire', first), ...okOperation(1, 'acquire', second)),
       unlimited,
     )
   expect(found(judgeTokens('null', 'null'))).toMatchObject([{ type: 'two-holders' }])
@@ -228,7 +232,10 @@ test('a process stops holding the lock when its lease expires, and leases requir
   expect(judged(20).valid).toBe(true)
   expect(judged(21).valid).toBe(false)
   expect(
-    createLockSafetyChecker({ leaseMs: 20 })(lines(...okOperation(0, 'acquire')), unlimited),
+    createLockSafetyChecker({ leaseMs: 20 })(
+      parseHistoryLines(...okOperation(0, 'acquire')),
+      unlimited,
+    ),
   ).toMatchObject({
     reason: 'lock-safety cannot read this history: a lease needs times, and the events have none',
   })
@@ -241,7 +248,10 @@ test('a renewed lease lasts until the release', () => {
       ...okOperation(1, 'acquire'),
       ...okOperation(0, 'release', released),
     ]
-    const events = [...lines(...text)].map((event, nth) => ({ ...event, time: nth * 1e6 }))
+    const events = [...parseHistoryLines(...text)].map((event, nth) => ({
+      ...event,
+      time: nth * 1e6,
+    }))
     return createLockSafetyChecker({ leaseMs: 2 })(History.from(events), unlimited)
   }
   expect(judged('').valid).toBe(true)

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import { propertyRuns } from '../../testing/runs.ts'
-import { typesOf } from '../../testing/verdicts.ts'
+import { listAnomalyTypes } from '../../testing/verdicts.ts'
 import { lockSafetyChecker } from './index.ts'
 
 const TTL_MS = 2000
@@ -53,7 +53,9 @@ test('a lock is never free exactly if a client that is gone keeps it', () => {
   fc.assert(
     fc.property(fc.array(client, { maxLength: 5 }), fc.boolean(), (clients, expires) => {
       const { history, isStuck } = simulate(clients, expires)
-      expect(typesOf(lockSafetyChecker(history, unlimited))).toEqual(isStuck ? ['never-free'] : [])
+      expect(listAnomalyTypes(lockSafetyChecker(history, unlimited))).toEqual(
+        isStuck ? ['never-free'] : [],
+      )
     }),
     { numRuns: propertyRuns(500) },
   )

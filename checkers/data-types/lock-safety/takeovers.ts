@@ -11,7 +11,7 @@ import { FAIL, type History, INFO, NEMESIS, OK } from '../../core/history/histor
 import { isAnswered } from '../../shared/answered.ts'
 import { findClockShiftMs } from '../../shared/clock-shift.ts'
 import { formatTime, makeAnomaly } from '../../shared/format.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { explainUnhealedFault, findLastFault } from '../../shared/quiescence.ts'
 import type { LockHolding } from './holdings.ts'
 import { formatLockName } from './violations.ts'
@@ -52,7 +52,7 @@ export class LockTakeovers {
   constructor(
     private readonly history: History,
     held: readonly LockHolding[],
-    meter: Meter,
+    meter: ResourceMeter,
   ) {
     const { type, process, key } = history.columns
     const holdingAt = new Map(held.map((holding) => [holding.from, holding]))

@@ -9,7 +9,7 @@
 import type { Anomaly } from '../../core/checker.ts'
 import { type History, NONE } from '../../core/history/history.ts'
 import { makeAnomaly } from '../../shared/format.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import type { LockHolding } from './holdings.ts'
 
 export interface LockViolations {
@@ -20,7 +20,7 @@ export interface LockViolations {
 export const findTwoHolders = (
   history: History,
   held: readonly LockHolding[],
-  meter: Meter,
+  meter: ResourceMeter,
 ): LockViolations => {
   const longest = new Map<number, readonly [LockHolding, LockHolding | undefined]>()
   let count = 0
@@ -93,7 +93,7 @@ export const formatLockName = ({ keys }: History, { key }: Pick<LockHolding, 'ke
 export const checkFencingTokens = (
   history: History,
   held: readonly LockHolding[],
-  meter: Meter,
+  meter: ResourceMeter,
 ): LockViolations => {
   const fenced = held.filter(({ token }) => token !== undefined && typeof token !== 'string')
   const byStart = fenced.toSorted((a, b) => a.start - b.start)

@@ -1,13 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
-import { lines, restrictToOperations } from '../../testing/histories.ts'
+import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { correctLogHistories, findLogAnomalies, logHistories } from '../../testing/log.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { createLogChecker, logChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
-const judge = (...text: readonly string[]): Verdict => logChecker(lines(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict =>
+  logChecker(parseHistoryLines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 
@@ -89,7 +90,7 @@ describe('the log checker reports', () => {
   )
 
   test('int-send-skip only if transactions are isolated', () => {
-    const history = lines(
+    const history = parseHistoryLines(
       ...txn(0, ['send', 0, [1, 1]], ['send', 0, [3, 3]]),
       ...send(1, [2, 2]),
       ...poll(1, [1, 1], [2, 2], [3, 3]),
@@ -104,7 +105,7 @@ describe('the log checker reports', () => {
   })
 
   test('G0 only if transactions are isolated', () => {
-    const history = lines(
+    const history = parseHistoryLines(
       '0 invoke txn [["send", 0, 1], ["send", 1, 2]]',
       '1 invoke txn [["send", 0, 3], ["send", 1, 4]]',
       '0 ok txn [["send", 0, [0, 1]], ["send", 1, [1, 2]]]',

@@ -1,6 +1,6 @@
 /** Reconstructs the partitions from all operations: the offsets of each message, and the messages at each offset. */
 import { FAIL, OK } from '../../core/history/history.ts'
-import { NotInModel, type Primitive } from '../../core/model.ts'
+import { type Primitive, UnsupportedOperationError } from '../../core/model.ts'
 import type { LogOperation } from './records.ts'
 
 /** An observation of a message at an offset. */
@@ -84,7 +84,7 @@ export class Partition {
 
 /**
  * Builds the partitions from all sends and polls.
- * @throws NotInModel if a message was sent twice, because its copies could not be told apart
+ * @throws UnsupportedOperationError if a message was sent twice, because its copies could not be told apart
  */
 export const collectPartitions = (
   operations: readonly LogOperation[],
@@ -103,7 +103,7 @@ export const collectPartitions = (
       if (part.kind === 'send') {
         const message = partition.message(part.message)
         if (message.sender !== undefined)
-          throw new NotInModel(
+          throw new UnsupportedOperationError(
             `message ${part.message} was sent twice to partition ${part.partition}: expected different messages`,
           )
         message.sender = operation

@@ -4,10 +4,10 @@
  * A completion may add `["rebalance", [partition, …]]`: the consumer group gave or took these partitions meanwhile.
  */
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
-import { NotInModel, type Primitive, primitive } from '../../core/model.ts'
+import { type Primitive, primitive, UnsupportedOperationError } from '../../core/model.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import { fieldNames, keyNames } from '../../shared/key-names.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 
 export interface SendCall {
   readonly kind: 'send'
@@ -45,9 +45,9 @@ const operationNames = ['assign', 'subscribe', 'send', 'poll', 'commit', 'txn', 
 
 /**
  * Parses all client operations. Operations that never completed come first, then the rest in completion order.
- * @throws NotInModel
+ * @throws UnsupportedOperationError
  */
-export const readOperations = (history: History, meter: Meter): readonly LogOperation[] => {
+export const readOperations = (history: History, meter: ResourceMeter): readonly LogOperation[] => {
   const { type, process, f, partner } = history.columns
   const open: LogOperation[] = []
   const completed: LogOperation[] = []
@@ -100,9 +100,9 @@ const readOperation = (history: History, start: number): LogOperation => {
       rebalanced: rebalances.flatMap(([, partitions]) => readList(partitions).map(toPartitionName)),
     }
   } catch (error) {
-    if (!(error instanceof NotInModel)) throw error
+    if (!(error instanceof UnsupportedOperationError)) throw error
     const shown = JSON.stringify(Array.isArray(response) ? response : request)
-    throw new NotInModel(
+    throw new UnsupportedOperationError(
       `operation ${history.columns.index[start]}: value ${shown}: expected ${error.message}`,
     )
   }
@@ -112,7 +112,7 @@ const CALLS = 'the calls of a log'
 
 const readList = (value: unknown): readonly unknown[] => {
   if (Array.isArray(value)) return value
-  throw new NotInModel(CALLS)
+  throw new UnsupportedOperationError(CALLS)
 }
 
 /**
@@ -130,7 +130,8 @@ const readCall = ([kind, first, second]: readonly unknown[]): readonly (
 )[] => {
   if (kind === 'send') return [readSend(first, second)]
   if (kind === 'rebalance') return []
-  if (kind !== 'poll' || typeof (first ?? {}) !== 'object') throw new NotInModel(CALLS)
+  if (kind !== 'poll' || typeof (first ?? {}) !== 'object')
+    throw new UnsupportedOperationError(CALLS)
   return Object.entries(first ?? {}).map(readPoll)
 }
 
@@ -141,7 +142,7 @@ const toPartitionName = (partition: unknown): string =>
 const readOffset = (offset: unknown): number | undefined => {
   if (offset === null || offset === undefined) return undefined
   if (typeof offset === 'number') return offset
-  throw new NotInModel('a number as the offset')
+  throw new UnsupportedOperationError('a number as the offset')
 }
 
 /** Parses one entry of an assignment or commit: `[partition, offset]`, `[partition, "beginning"]`, or just a partition. */

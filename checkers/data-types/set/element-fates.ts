@@ -4,7 +4,7 @@
  */
 import { FAIL, type History, NONE, OK } from '../../core/history/history.ts'
 import type { Primitive } from '../../core/model.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { readSetHistory, type SetRead } from '../../shared/set-history.ts'
 
 /** Position of an event that did not happen. */
@@ -45,12 +45,12 @@ export interface ElementTimelines {
  * Computes the timeline of each element of a set.
  * @param seenIsKnown whether a read must also contain the elements that other reads returned before it began
  * @param initial the elements of the set before the first event
- * @throws NotInModel
+ * @throws UnsupportedOperationError
  */
 export const traceElements = (
   history: History,
   seenIsKnown: boolean,
-  meter: Meter,
+  meter: ResourceMeter,
   initial: readonly unknown[] = [],
 ): ElementTimelines => {
   const { elements: ids, updates, reads } = readSetHistory(history, ['add'], meter)
@@ -123,7 +123,7 @@ const noteRead = (fates: ElementTimelines, read: SetRead, at: number): void => {
  * A candidate survives a read only by being in it. So, after sorting, the work is linear in the number of elements and the
  * total length of the reads.
  */
-const findAbsent = (fates: ElementTimelines, meter: Meter): void => {
+const findAbsent = (fates: ElementTimelines, meter: ResourceMeter): void => {
   const { acked, firstSeen, known, absent, reads } = fates
   for (let element = 0; element < known.length; element++) {
     const [ack, seen] = [acked[element]!, firstSeen[element]!]

@@ -5,13 +5,13 @@
  */
 import type { History } from '../../core/history/history.ts'
 import { readObservations } from '../../shared/fault-events.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import {
+  endedBeforeFinalReads,
   explainUnhealedFault,
   findFinalReads,
   findNodeName,
   findQuiescence,
-  isCutOff,
   listNodes,
   type ReplicaReads,
 } from '../../shared/quiescence.ts'
@@ -34,7 +34,7 @@ export interface FinalGaps {
 export const findFinalGaps = (
   history: History,
   fates: ElementTimelines,
-  meter: Meter,
+  meter: ResourceMeter,
 ): FinalGaps => {
   if (explainUnhealedFault(history) !== undefined) return { gaps: [], unread: [] }
   const quiescentFrom = findQuiescence(history)
@@ -47,7 +47,7 @@ export const findFinalGaps = (
   })
   return {
     gaps:
-      missing.length === 0 || isCutOff(history)
+      missing.length === 0 || endedBeforeFinalReads(history)
         ? []
         : findGaps(history, fates, replicas, missing, meter),
     unread: listUnreadNodes(history, replicas),
@@ -59,7 +59,7 @@ const findGaps = (
   fates: ElementTimelines,
   replicas: readonly ReplicaReads[],
   missing: readonly number[],
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly ReplicaGap[] => {
   const heldAt = new Int32Array(fates.elements.length).fill(NEVER)
   const lackedBy = new Int32Array(fates.elements.length)

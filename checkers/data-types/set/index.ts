@@ -31,7 +31,7 @@ import { defineOptions, findInitialValue } from '../../shared/checker-options.ts
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { readObservations } from '../../shared/fault-events.ts'
 import { roundToThousandths, summarizeQuantiles } from '../../shared/quantiles.ts'
-import { isCutOff } from '../../shared/quiescence.ts'
+import { endedBeforeFinalReads } from '../../shared/quiescence.ts'
 import { AnomalyFormatter, type ElementsByOutcome, formatElements } from './anomalies.ts'
 import { type ElementTimelines, isLost, NEVER, traceElements } from './element-fates.ts'
 import { type FinalGaps, findFinalGaps } from './final-gaps.ts'
@@ -77,7 +77,7 @@ export const createSetChecker = ({
       const fates = traceElements(history, linearizable, meter, initial)
       const isUnrecovered = readObservations(history).some(({ kind }) => kind === 'unrecovered')
       const forbidsStale = linearizable || readAfterWrite
-      const isFinal = forbidsStale || !(isUnrecovered || isCutOff(history))
+      const isFinal = forbidsStale || !(isUnrecovered || endedBeforeFinalReads(history))
       const finalGaps = findFinalGaps(history, fates, meter)
       const groups = classifyElements(fates, finalGaps, isFinal)
       const stats = makeStats(history, fates, groups)

@@ -2,9 +2,9 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
-import { lines } from '../../testing/histories.ts'
+import { parseHistoryLines } from '../../testing/histories.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
-import { typesOf } from '../../testing/verdicts.ts'
+import { listAnomalyTypes } from '../../testing/verdicts.ts'
 import { createSetChecker } from './index.ts'
 import { type OrderRule, orderRules } from './order.ts'
 
@@ -27,8 +27,11 @@ const examples: Readonly<Record<OrderRule, readonly (readonly string[])[]>> = {
 }
 
 test.each(orderRules)('%s is a violation only if that rule is enabled', (rule) => {
-  const history = lines(...examples[rule].flat(), ...[0, 1, 2, 3].flatMap((one) => read(one, 1, 2)))
-  expect(typesOf(createSetChecker({ order: [rule] })(history, unlimited))).toEqual([rule])
+  const history = parseHistoryLines(
+    ...examples[rule].flat(),
+    ...[0, 1, 2, 3].flatMap((one) => read(one, 1, 2)),
+  )
+  expect(listAnomalyTypes(createSetChecker({ order: [rule] })(history, unlimited))).toEqual([rule])
   expect(createSetChecker({})(history, unlimited).valid).toBe(true)
 })
 

@@ -19,7 +19,7 @@ import type { History } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
 import { show } from '../../core/model.ts'
 import { makeAnomaly } from '../../shared/format.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import type { SetRead } from '../../shared/set-history.ts'
 import { type ElementTimelines, NEVER } from './element-fates.ts'
 
@@ -38,7 +38,7 @@ export const findOrderViolation = (
   history: History,
   fates: ElementTimelines,
   rules: readonly OrderRule[],
-  meter: Meter,
+  meter: ResourceMeter,
 ): Anomaly | undefined => {
   if (rules.length === 0) return undefined
   const order = new ReadOrder(history, fates, rules, meter)
@@ -66,7 +66,7 @@ class ReadOrder {
     private readonly history: History,
     private readonly fates: ElementTimelines,
     private readonly rules: readonly OrderRule[],
-    private readonly meter: Meter,
+    private readonly meter: ResourceMeter,
   ) {
     const { elements, added, acked, reads } = fates
     this.lastReadWith = new Array(elements.length).fill(undefined)

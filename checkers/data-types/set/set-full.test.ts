@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History, type Operation } from '../../core/history/history.ts'
-import { lines, restrictToOperations } from '../../testing/histories.ts'
+import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { createSetChecker } from './index.ts'
@@ -13,7 +13,10 @@ const set = createSetChecker({})
 /** Parses a history and spaces its events one millisecond apart, as Jepsen's `checker_test.clj` does. */
 const at = (...text: readonly string[]): History =>
   History.from(
-    [...lines(...text)].map(({ index: _, ...event }, ms) => ({ ...event, time: ms * 1e6 })),
+    [...parseHistoryLines(...text)].map(({ index: _, ...event }, ms) => ({
+      ...event,
+      time: ms * 1e6,
+    })),
   )
 const judge = (...text: readonly string[]): Verdict => set(at(...text), unlimited)
 

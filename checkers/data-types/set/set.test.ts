@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
-import { lines } from '../../testing/histories.ts'
+import { parseHistoryLines } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { createSetChecker, setChecker } from './index.ts'
@@ -16,10 +16,13 @@ const read = (process: number, elements: readonly number[]): string[] => [
   `${process} invoke read`,
   `${process} ok read ${JSON.stringify(elements)}`,
 ]
-const judge = (...text: readonly string[]): Verdict => setChecker(lines(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict =>
+  setChecker(parseHistoryLines(...text), unlimited)
 /** Puts each process on its own node: process 1 on n1. */
 const replicated = (...text: readonly string[]): History =>
-  History.from([...lines(...text)].map((event) => ({ ...event, node: `n${event.process}` })))
+  History.from(
+    [...parseHistoryLines(...text)].map((event) => ({ ...event, node: `n${event.process}` })),
+  )
 const withoutIndexAndTime = ({ index: _, time: __, ...event }: EventInput): EventInput => event
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
@@ -33,7 +36,7 @@ describe('a set is valid when', () => {
   test('a read that began before an acknowledgement lacks the element', () => {
     const text = ['0 invoke add 1', '1 invoke read', '0 ok add 1', '1 ok read []', ...read(1, [1])]
     expect(judge(...text).valid).toBe(true)
-    expect(strict(lines(...text), unlimited).valid).toBe(true)
+    expect(strict(parseHistoryLines(...text), unlimited).valid).toBe(true)
   })
 
   test('an indeterminate add appears, and counts as recovered', () => {
@@ -115,20 +118,20 @@ describe('a set is invalid when', () => {
 
   test('linearizability is required, and a read lacks an element that an earlier read returned', () => {
     const text = ['0 invoke add 1', ...read(1, [1]), ...read(2, []), '0 ok add 1', ...read(1, [1])]
-    const [anomaly] = found(strict(lines(...text), unlimited))
+    const [anomaly] = found(strict(parseHistoryLines(...text), unlimited))
     expect(anomaly).toMatchObject({ type: 'stale-read', ops: [0, 1, 3] })
-    expect(setChecker(lines(...text), unlimited).valid).toBe(true)
+    expect(setChecker(parseHistoryLines(...text), unlimited).valid).toBe(true)
   })
 
   test('linearizability is required, and an indeterminate add appears and then disappears', () => {
     const text = ['0 invoke add 1', '0 info add 1 !timeout', ...read(1, [1]), ...read(2, [])]
-    const verdict = strict(lines(...text), unlimited)
+    const verdict = strict(parseHistoryLines(...text), unlimited)
     expect(found(verdict)).toMatchObject([{ type: 'lost', ops: [0, 2, 4] }])
     expect(found(verdict)[0]?.summary).toMatch(
       /^1 element that had been there is lost: 1, there at/,
     )
     expect(verdict.stats).not.toHaveProperty('lost.firstAckS')
-    expect(setChecker(lines(...text), unlimited).valid).toBe(true)
+    expect(setChecker(parseHistoryLines(...text), unlimited).valid).toBe(true)
   })
 })
 
@@ -151,7 +154,7 @@ describe('a set is unknown when', () => {
     const operations = [...add(0, 1), ...read(0, []), ...add(0, 2)]
     const unrecovered = { kind: 'unrecovered', afterMs: 60_000, reason: 'n1 is not ready' }
     const observed = { process: 'nemesis', type: 'info', f: 'observe', value: unrecovered } as const
-    const history = History.from([...lines(...operations), observed])
+    const history = History.from([...parseHistoryLines(...operations), observed])
     expect(judge(...operations)).toMatchObject({ valid: false })
     expect(setChecker(history, unlimited)).toMatchObject({
       valid: 'unknown',
@@ -287,18 +290,20 @@ describe('initial elements', () => {
   test('are in the set from the start, and can be given for all keys or per key', () => {
     const checkWithInitial = createSetChecker({ beginning: { initial: [1] } })
     expect(judge(...text).valid).toBe(false)
-    expect(checkWithInitial(lines(...text), unlimited)).toMatchObject({
+    expect(checkWithInitial(parseHistoryLines(...text), unlimited)).toMatchObject({
       valid: true,
       stats: { stable: 2 },
     })
-    expect(found(checkWithInitial(lines(...text, ...read(0, [2])), unlimited))).toMatchObject([
+    expect(
+      found(checkWithInitial(parseHistoryLines(...text, ...read(0, [2])), unlimited)),
+    ).toMatchObject([
       {
         type: 'lost',
         ops: [6],
         summary: expect.stringMatching(/^1 element that had been there is lost: 1, there at the b/),
       },
     ])
-    const keyed = lines(...text.map((line) => line.replace(/add|read/, '$&@x')))
+    const keyed = parseHistoryLines(...text.map((line) => line.replace(/add|read/, '$&@x')))
     expect(createSetChecker({ beginning: { initials: { x: [1] } } })(keyed, unlimited).valid).toBe(
       true,
     )
@@ -320,7 +325,7 @@ describe('initial elements', () => {
     const initial = fc.uniqueArray(fc.nat(3), { minLength: 1 })
     fc.assert(
       fc.property(histories, initial, fc.boolean(), (history, elements, linearizable) => {
-        const before = lines(...elements.flatMap((element) => add(99, element)))
+        const before = parseHistoryLines(...elements.flatMap((element) => add(99, element)))
         const withAdds = History.from([...before, ...history].map(withoutIndexAndTime))
         const asAdded = createSetChecker({ linearizable })(withAdds, unlimited)
         const checkWithInitial = createSetChecker({

@@ -7,7 +7,7 @@ import { growArray } from '../../core/history/typed-arrays.ts'
 import type { Primitive } from '../../core/model.ts'
 import { requireAcknowledgements } from '../../core/results.ts'
 import { readList, unexpectedOperationError } from '../../shared/define-checker.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { VersionTable } from '../../shared/registers/versions.ts'
 import { bucketSort, filterIndices } from '../../shared/sorting.ts'
 
@@ -41,7 +41,7 @@ export class QueueFlow {
 
   constructor(
     readonly history: History,
-    private readonly meter: Meter,
+    private readonly meter: ResourceMeter,
   ) {
     this.values = new VersionTable(1, null, history.length, history.columns.value.span)
     requireAcknowledgements(history, ['enqueue'])

@@ -2,13 +2,14 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import { classifyQueueElements } from '../../testing/basics.ts'
-import { lines, restrictToOperations } from '../../testing/histories.ts'
+import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { interleavings } from '../../testing/interleavings.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { createTotalQueueChecker, totalQueueChecker } from './index.ts'
 
 const numRuns = propertyRuns(600)
-const judge = (...text: readonly string[]): Verdict => totalQueueChecker(lines(...text), unlimited)
+const judge = (...text: readonly string[]): Verdict =>
+  totalQueueChecker(parseHistoryLines(...text), unlimited)
 const found = (verdict: Verdict): readonly Anomaly[] =>
   verdict.valid === false ? verdict.anomalies : []
 const enqueue = (value: number): string[] => [`0 invoke enqueue ${value}`, `0 ok enqueue ${value}`]
@@ -36,7 +37,7 @@ describe("Jepsen's total-queue-test", () => {
       '3 invoke dequeue 2',
       '3 ok dequeue 2',
     ]
-    expect(asJepsen(lines(...text), unlimited)).toEqual({
+    expect(asJepsen(parseHistoryLines(...text), unlimited)).toEqual({
       valid: true,
       stats: {
         attempted: 2,
@@ -67,7 +68,7 @@ describe("Jepsen's total-queue-test", () => {
   const stats = { attempted: 3, acknowledged: 2, unexpected: 1, duplicated: 1, recovered: 0 }
 
   test('the pathological history has a lost, an unexpected and a duplicated element', () => {
-    expect(asJepsen(lines(...pathological), unlimited)).toMatchObject({
+    expect(asJepsen(parseHistoryLines(...pathological), unlimited)).toMatchObject({
       valid: false,
       stats: { ...stats, lost: 1 },
       anomalies: [
@@ -115,7 +116,7 @@ describe('a queue is invalid when', () => {
   })
 
   test('it promises exactly-once delivery and delivers an element twice', () => {
-    const history = lines(...enqueue(1), ...dequeue(1), ...drain([1]))
+    const history = parseHistoryLines(...enqueue(1), ...dequeue(1), ...drain([1]))
     expect(totalQueueChecker(history, unlimited)).toMatchObject({
       valid: true,
       stats: { duplicated: 1 },

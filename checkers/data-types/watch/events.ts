@@ -1,9 +1,9 @@
 /** Parses the writes, reads and watches of a history for the watch checker. */
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
-import { NotInModel } from '../../core/model.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 
 /** A key and its new value, which is null if the key was deleted. */
 export type KeyChange = readonly [key: string, value: number | null]
@@ -61,7 +61,7 @@ export interface WriteAttempt extends Pick<KnownTransaction, 'start' | 'changes'
 
 export const formatChange = ([key, value]: KeyChange): string => `${key}=${value}`
 
-export const readWatchHistory = (history: History, meter: Meter): WatchHistory => {
+export const readWatchHistory = (history: History, meter: ResourceMeter): WatchHistory => {
   const { type, process, f, partner, value } = history.columns
   const watches: WatchCall[] = []
   const reads: { readonly start: number; readonly revision: number }[] = []
@@ -114,7 +114,7 @@ export const readWatchHistory = (history: History, meter: Meter): WatchHistory =
 
 const readChanges = (value: unknown): readonly KeyChange[] => {
   const { changes } = (value ?? {}) as { readonly changes?: readonly KeyChange[] }
-  if (!isList(changes)) throw new NotInModel('a write without a list of changes')
+  if (!isList(changes)) throw new UnsupportedOperationError('a write without a list of changes')
   return changes
 }
 
@@ -145,11 +145,15 @@ const readWatch = (
     readonly compacted?: number
   }
   if (typeof from !== 'number' || typeof first !== 'number' || !Array.isArray(notices))
-    throw new NotInModel('a watch completed without its first revision or without notices')
+    throw new UnsupportedOperationError(
+      'a watch completed without its first revision or without notices',
+    )
   const list = notices.map((notice): WatchNotice => {
     const [revision, changes] = Array.isArray(notice) ? notice : []
     if (typeof revision !== 'number' || !(changes === undefined || isList(changes)))
-      throw new NotInModel('a notice without a revision or with something else than changes')
+      throw new UnsupportedOperationError(
+        'a notice without a revision or with something else than changes',
+      )
     return { revision, changes }
   })
   return {

@@ -1,6 +1,6 @@
 /** Finds changes that a watch failed to report, although an acknowledgement or another watch proves that they happened. */
 import { type History, NONE } from '../../core/history/history.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import {
   formatChange,
   type KeyChange,
@@ -21,7 +21,7 @@ export interface MissingChange {
  */
 export const findMissingChanges = (
   { watches, writes }: WatchHistory,
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly MissingChange[] => {
   const sources = [...writes, ...watches.flatMap(listReportedTransactions)].sort(
     (a, b) => a.revision - b.revision || a.start - b.start,

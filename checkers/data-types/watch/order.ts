@@ -2,7 +2,7 @@
  * Finds anomalies within one call of a watch: events that are out of order, duplicated or too early, and wrong progress
  * notices.
  */
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { formatChange, type WatchCall } from './events.ts'
 
 export type OrderAnomaly =
@@ -22,7 +22,10 @@ export interface MisplacedNotice {
   readonly other: number
 }
 
-export const findMisplacedNotices = (call: WatchCall, meter: Meter): readonly MisplacedNotice[] => {
+export const findMisplacedNotices = (
+  call: WatchCall,
+  meter: ResourceMeter,
+): readonly MisplacedNotice[] => {
   const found: MisplacedNotice[] = []
   const reported = new Map<number, Set<string>>()
   let newest = Number.NEGATIVE_INFINITY

@@ -8,8 +8,8 @@
 import {
   type Model,
   type ModelSettings,
-  NotInModel,
   type RecordedOperation,
+  UnsupportedOperationError,
 } from '../../core/model.ts'
 import { type ExactNumber, parseExactNumber } from '../../shared/exact-numbers.ts'
 import { type LockOp, type LockOwner, mayBeSameOwner, readLockOperation } from './operations.ts'
@@ -81,13 +81,13 @@ export const createLockModel = ({ reentrant, ...named }: LockDefinition) => {
 const operation = (recorded: RecordedOperation): Op | undefined => {
   const op = readLockOperation(recorded)
   if (op?.f !== 'acquire' || typeof op.token !== 'string') return op as Op | undefined
-  throw new NotInModel(
+  throw new UnsupportedOperationError(
     `the fencing token ${op.token} is no whole number: expected one, for tokens must grow; ` +
       'the checker lock-safety judges the holders alone',
   )
 }
 
-/** Parses the `initial` setting: a holder, or an object with `holder` and `token`. @throws NotInModel */
+/** Parses the `initial` setting: a holder, or an object with `holder` and `token`. @throws UnsupportedOperationError */
 const initialState = (initial: unknown): LockState => {
   if (initial === undefined || initial === null) return free
   const given = typeof initial === 'object' ? initial : { holder: initial }
@@ -98,7 +98,7 @@ const initialState = (initial: unknown): LockState => {
     (!isOwner && holder !== undefined) ||
     (token === undefined && (last !== undefined || !isOwner))
   )
-    throw new NotInModel(
+    throw new UnsupportedOperationError(
       `initial state ${JSON.stringify(initial)}: expected the process that holds the lock, or ` +
         '{"holder": process, "token": the last fencing token}',
     )

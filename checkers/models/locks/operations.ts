@@ -5,7 +5,7 @@
  * (Hazelcast's locks, as Jepsen records them). Non-numeric tokens are unordered. The owner is the `client` field if there is
  * one, and otherwise the process. `ttlMs` is the length of the lease.
  */
-import { NotInModel, primitive, type RecordedOperation } from '../../core/model.ts'
+import { primitive, type RecordedOperation, UnsupportedOperationError } from '../../core/model.ts'
 import { type ExactNumber, parseExactNumber } from '../../shared/exact-numbers.ts'
 
 /** The owner of a lock: a client name or a process number. */
@@ -25,11 +25,11 @@ export type LockOp = {
   | { readonly f: 'release' }
 )
 
-/** Parses an acquire or a release. Returns undefined if it did not take effect. @throws NotInModel */
+/** Parses an acquire or a release. Returns undefined if it did not take effect. @throws UnsupportedOperationError */
 export const readLockOperation = (recorded: RecordedOperation): LockOp | undefined => {
   const { f, outcome, value, result } = recorded
   if (f !== 'acquire' && f !== 'release')
-    throw new NotInModel(`f ${JSON.stringify(f)}: expected acquire or release`)
+    throw new UnsupportedOperationError(`f ${JSON.stringify(f)}: expected acquire or release`)
   // A result of false means that the request was refused.
   if (outcome === 'fail' || result === false) return undefined
   const { from = 0, to = 0 } = recorded

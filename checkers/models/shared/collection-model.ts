@@ -8,11 +8,11 @@
 import {
   type Model,
   type ModelSettings,
-  NotInModel,
   type Primitive,
   type RecordedOperation,
   show,
   tag,
+  UnsupportedOperationError,
 } from '../../core/model.ts'
 import { requireAcknowledgement } from '../../core/results.ts'
 import type { CollectionOp } from './collection-op.ts'
@@ -26,7 +26,7 @@ export interface CollectionVocabulary {
   /** Past-tense verbs for reports, such as "enqueued" and "dequeued". */
   readonly inserted: string
   readonly removed: string
-  /** Converts a recorded value to the element that the model compares. @throws NotInModel */
+  /** Converts a recorded value to the element that the model compares. @throws UnsupportedOperationError */
   readonly element: (value: unknown) => Primitive
 }
 
@@ -70,7 +70,9 @@ export const createCollectionModel = <S>(kind: CollectionDefinition<S>) => {
 export const readInitialElements = (initial: unknown): readonly unknown[] => {
   if (initial === undefined || initial === null) return []
   if (Array.isArray(initial)) return initial
-  throw new NotInModel(`initial state ${JSON.stringify(initial)}: expected a list of elements`)
+  throw new UnsupportedOperationError(
+    `initial state ${JSON.stringify(initial)}: expected a list of elements`,
+  )
 }
 
 const readOperation = (
@@ -81,7 +83,9 @@ const readOperation = (
   const { insert, remove, element } = vocabulary
   if (insert.includes(f)) {
     if (value === null || value === undefined)
-      throw new NotInModel(`${f} of nothing: expected an element; null stands for none`)
+      throw new UnsupportedOperationError(
+        `${f} of nothing: expected an element; null stands for none`,
+      )
     requireAcknowledgement(recorded)
     return outcome === 'fail' ? undefined : { f: 'insert', value: element(value) }
   }
@@ -92,7 +96,9 @@ const readOperation = (
       : { f, value: element(result) }
   }
   if (!remove.includes(f))
-    throw new NotInModel(`f ${JSON.stringify(f)}: expected ${insert[0]}, ${remove[0]} or peek`)
+    throw new UnsupportedOperationError(
+      `f ${JSON.stringify(f)}: expected ${insert[0]}, ${remove[0]} or peek`,
+    )
   if (outcome === 'info') return { f: 'take' }
   if (outcome === 'fail') return undefined
   return result === null || result === undefined

@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { NONE } from '../../core/history/history.ts'
-import { NotInModel, type RegisterSettings } from '../../core/model.ts'
+import { type RegisterSettings, UnsupportedOperationError } from '../../core/model.ts'
 import { configure } from '../../models/cas-register.ts'
-import { lines, randomHistories } from '../../testing/histories.ts'
-import { casSubject } from '../../testing/subjects.ts'
+import { parseHistoryLines, randomHistories } from '../../testing/histories.ts'
+import { casRegisterDataType } from '../../testing/subjects.ts'
 import { NEVER, splitIntoParts } from '../part.ts'
 import { toRegisterColumns } from './registers.ts'
 import { VersionTable } from './versions.ts'
@@ -15,7 +15,7 @@ describe('the columns of a register history', () => {
   test('hold the same operations and values that the cas-register model parses', () => {
     const choice = fc.constantFrom('observe' as const, 'drop' as const)
     fc.assert(
-      fc.property(randomHistories(casSubject, 9), choice, (history, failedCas) => {
+      fc.property(randomHistories(casRegisterDataType, 9), choice, (history, failedCas) => {
         const model = configure({ failedCas })
         const found = toRegisterColumns(history, { ...settings, failedCas })
         const value = (version: number) =>
@@ -44,7 +44,12 @@ describe('the columns of a register history', () => {
 
   test('give equal values different versions under different keys, or under no key', () => {
     const { key, installed, versions } = toRegisterColumns(
-      lines('0 invoke write@x 1', '1 invoke write@y 1', '2 invoke write 1', '3 invoke write@x 1'),
+      parseHistoryLines(
+        '0 invoke write@x 1',
+        '1 invoke write@y 1',
+        '2 invoke write 1',
+        '3 invoke write@x 1',
+      ),
       settings,
     )
     expect([...key]).toEqual([0, 1, 2, 0])
@@ -55,21 +60,21 @@ describe('the columns of a register history', () => {
 
   test('record NEVER as the end of an indeterminate operation', () => {
     const { end } = toRegisterColumns(
-      lines('0 invoke write 1', '0 info write 1', '1 invoke write 2'),
+      parseHistoryLines('0 invoke write 1', '0 info write 1', '1 invoke write 2'),
       settings,
     )
     expect([...end]).toEqual([NEVER, NEVER])
   })
 
   test('reject unsupported and malformed operations', () => {
-    expect(() => toRegisterColumns(lines('0 invoke pop 1'), settings)).toThrow(
-      new NotInModel('operation 0: f "pop": expected read, write, cas or delete'),
+    expect(() => toRegisterColumns(parseHistoryLines('0 invoke pop 1'), settings)).toThrow(
+      new UnsupportedOperationError('operation 0: f "pop": expected read, write, cas or delete'),
     )
-    expect(() => toRegisterColumns(lines('0 invoke cas 1'), settings)).toThrow(
+    expect(() => toRegisterColumns(parseHistoryLines('0 invoke cas 1'), settings)).toThrow(
       /cas of 1: expected \[from/,
     )
     expect(() =>
-      toRegisterColumns(lines('0 invoke cas [1,2]'), { ...settings, cas: false }),
+      toRegisterColumns(parseHistoryLines('0 invoke cas [1,2]'), { ...settings, cas: false }),
     ).toThrow('f "cas": expected read, write or delete')
   })
 })

@@ -17,7 +17,7 @@ import {
   OK,
 } from '../../core/history/history.ts'
 import { getOwnValue } from '../../core/maps.ts'
-import { NotInModel, type RegisterSettings } from '../../core/model.ts'
+import { type RegisterSettings, UnsupportedOperationError } from '../../core/model.ts'
 import { describeDeleteArgument, requireAcknowledgements } from '../../core/results.ts'
 import { NEVER } from '../part.ts'
 import { VersionTable } from './versions.ts'
@@ -64,7 +64,7 @@ export const getKeyNumber = ({ columns: { key }, keys }: History, position: numb
 export const getKeyName = ({ history }: RegisterColumns, key: number): Key | undefined =>
   history.keys[key]
 
-/** Converts a register history to columns. O(n). @throws NotInModel for an operation that registers do not support */
+/** Converts a register history to columns. O(n). @throws UnsupportedOperationError for an operation that registers do not support */
 export const toRegisterColumns = (
   history: History,
   settings: RegisterSettings,
@@ -152,11 +152,16 @@ const kindByName: Readonly<Record<string, number>> = {
 const requireNoArgument = ({ columns: { index, value } }: History, position: number): void => {
   const given = value.at(position) ?? null
   if (given !== null)
-    throw new NotInModel(`operation ${index[position]}: ${describeDeleteArgument(given)}`)
+    throw new UnsupportedOperationError(
+      `operation ${index[position]}: ${describeDeleteArgument(given)}`,
+    )
 }
 
-const malformedCas = ({ columns: { index, value } }: History, position: number): NotInModel =>
-  new NotInModel(
+const malformedCas = (
+  { columns: { index, value } }: History,
+  position: number,
+): UnsupportedOperationError =>
+  new UnsupportedOperationError(
     `operation ${index[position]}: cas of ${JSON.stringify(value.at(position)) ?? 'nothing'}: ` +
       'expected [from, to]',
   )
@@ -165,8 +170,8 @@ const unsupportedOperation = (
   history: History,
   position: number,
   { cas }: RegisterSettings,
-): NotInModel =>
-  new NotInModel(
+): UnsupportedOperationError =>
+  new UnsupportedOperationError(
     `operation ${history.columns.index[position]}: ` +
       `f ${JSON.stringify(history.fs[history.columns.f[position]!])}: expected read, write${cas ? ', cas' : ''} or delete`,
   )

@@ -15,7 +15,7 @@
  */
 import { NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
-import { POLL_MASK, type VersionChains } from './version-chains.ts'
+import { LIMIT_CHECK_MASK, type VersionChains } from './version-chains.ts'
 
 /**
  * Splits each register's operations into blocks (a write and all operations that depend on it) and checks that the blocks
@@ -29,7 +29,7 @@ export class WriteBlocks {
   /** The position of each block's latest invocation, or NONE, indexed by the block's first version. */
   private readonly last: Int32Array
 
-  /** Builds and compares the blocks, and records any contradictions in `chains`. O(operations). @throws OutOfLimits */
+  /** Builds and compares the blocks, and records any contradictions in `chains`. O(operations). @throws LimitExceededError */
   constructor(private readonly chains: VersionChains) {
     const { history, versions } = chains.registers
     this.heads = new Int32Array(history.length)
@@ -62,7 +62,7 @@ export class WriteBlocks {
     const { size, keys: initial } = versions
     const reached = new Uint8Array(size)
     for (let version = 0; version < size; version++) {
-      if ((version & POLL_MASK) === 0) chains.poll(this.bytes)
+      if ((version & LIMIT_CHECK_MASK) === 0) chains.poll(this.bytes)
       const op = producer[version]!
       if (version >= initial) {
         if (op === NONE || observed[op] !== NONE) continue
@@ -132,7 +132,7 @@ export class WriteBlocks {
     const { versions } = chains.registers
     const earliest = new Int32Array(versions.keys).fill(NONE)
     for (let position = heads.length - 1; position >= 0; position--) {
-      if ((position & POLL_MASK) === 0) chains.poll(this.bytes)
+      if ((position & LIMIT_CHECK_MASK) === 0) chains.poll(this.bytes)
       const block = heads[position]! - 1
       if (block < 0) continue
       const key = versions.key(block)

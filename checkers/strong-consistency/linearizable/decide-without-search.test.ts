@@ -7,12 +7,12 @@ import { splitIntoParts } from '../../shared/part.ts'
 import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import {
   bruteForceLinearizable,
-  lines,
+  parseHistoryLines,
   randomHistories,
   restrictToOperations,
 } from '../../testing/histories.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
-import { casSubject, registerSubject } from '../../testing/subjects.ts'
+import { casRegisterDataType, registerDataType } from '../../testing/subjects.ts'
 import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { findStaleReads } from './find-stale-reads.ts'
 import { linearizable } from './index.ts'
@@ -27,7 +27,7 @@ const anomalies = (history: History) => {
 }
 
 describe('the stale read finder', () => {
-  for (const subject of [registerSubject, casSubject])
+  for (const subject of [registerDataType, casRegisterDataType])
     test(`raises no false alarm on a ${subject.model.name}, and finds most violations`, () => {
       const seen = { refuted: 0, missed: 0 }
       assertWithCoverage(
@@ -76,7 +76,12 @@ describe('a proof for registers with unique values', () => {
 
   test('contains both compare-and-sets when each expects the value of the other', () => {
     const [{ type, ops, summary }] = anomalies(
-      lines('0 invoke cas [1,2]', '1 invoke cas [2,1]', '0 ok cas [1,2]', '1 ok cas [2,1]'),
+      parseHistoryLines(
+        '0 invoke cas [1,2]',
+        '1 invoke cas [2,1]',
+        '0 ok cas [1,2]',
+        '1 ok cas [2,1]',
+      ),
     )
     expect(ops).toEqual([0, 1])
     expect(type).toBe('nonlinearizable')
@@ -85,7 +90,7 @@ describe('a proof for registers with unique values', () => {
 
   test('is found when an unrelated write spans both the overwrite and the stale read', () => {
     const [{ type, ops }] = anomalies(
-      lines(
+      parseHistoryLines(
         '0 invoke write 1',
         '0 ok write 1',
         '1 invoke write 2',
@@ -102,7 +107,7 @@ describe('a proof for registers with unique values', () => {
 
   test('is found when an unrelated write begins after the overwrite and ends after the stale read', () => {
     const [{ type, ops }] = anomalies(
-      lines(
+      parseHistoryLines(
         '0 invoke write 1',
         '0 ok write 1',
         '2 invoke write 3',
@@ -122,7 +127,7 @@ describe('a proof for registers with unique values', () => {
     const text: string[] = ['0 invoke write 0', '0 ok write 0']
     for (let i = 0; i < length; i++)
       text.push(`0 invoke cas [${i},${i + 1}]`, `0 ok cas [${i},${i + 1}]`)
-    return lines(...text, '1 invoke read', `1 ok read ${seen}`)
+    return parseHistoryLines(...text, '1 invoke read', `1 ok read ${seen}`)
   }
 
   test('follows a chain of compare-and-sets back to the first write', () => {
@@ -146,9 +151,9 @@ describe('a proof for registers with unique values', () => {
       `${process} invoke read@${key}`,
       `${process} ok read@${key} ${key === 'b' ? 1 : null}`,
     ])
-    const verdict = check(lines(...text), unlimited)
+    const verdict = check(parseHistoryLines(...text), unlimited)
     expect(verdict).toMatchObject({ valid: false, stats: { violatingKeys: 2, keys: 3 } })
-    expect(anomalies(lines(...text)).map(({ ops }) => ops)).toEqual([
+    expect(anomalies(parseHistoryLines(...text)).map(({ ops }) => ops)).toEqual([
       [0, 2],
       [8, 10],
     ])

@@ -40,7 +40,7 @@ const BYTES_PER_EVENT = 32
 
 /**
  * Decides the keys that need no search, and returns the others as `undecided`.
- * @throws NotInModel, OutOfLimits
+ * @throws UnsupportedOperationError, LimitExceededError
  */
 export const decideWithoutSearch = <S, O>(
   history: History,

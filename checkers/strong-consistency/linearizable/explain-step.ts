@@ -9,7 +9,7 @@ type Explanation = Pick<Anomaly, 'summary' | 'reasoning'>
 
 /**
  * Explains a violation by the first operation that the model rejects. The model must have `describeExpected`.
- * @throws OutOfLimits
+ * @throws LimitExceededError
  */
 export const explainRejectedStep = <S, O>(
   history: History,

@@ -2,9 +2,13 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
-import { bruteForceLinearizable, lines, randomHistories } from '../../testing/histories.ts'
+import {
+  bruteForceLinearizable,
+  parseHistoryLines,
+  randomHistories,
+} from '../../testing/histories.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
-import { casSubject } from '../../testing/subjects.ts'
+import { casRegisterDataType } from '../../testing/subjects.ts'
 import { explainViolation } from './explain-violation.ts'
 
 const numRuns = propertyRuns(3000)
@@ -13,7 +17,7 @@ describe('the explanation of a violation', () => {
   test('never claims a stale read or an unwritten value in a linearizable history', () => {
     let right = 0
     assertWithCoverage(
-      fc.property(randomHistories(casSubject, 7), (history) => {
+      fc.property(randomHistories(casRegisterDataType, 7), (history) => {
         if (!bruteForceLinearizable(history, casRegister)) return
         right++
         for (const part of splitIntoParts(history, casRegister)) {
@@ -29,7 +33,7 @@ describe('the explanation of a violation', () => {
 
   test('mentions a failed write that would have explained the read', () => {
     const summarize = (...text: readonly string[]): string => {
-      const history = lines(...text)
+      const history = parseHistoryLines(...text)
       return explainViolation(history, splitIntoParts(history, casRegister)[0]!, casRegister)
         .summary
     }
@@ -44,11 +48,11 @@ describe('the explanation of a violation', () => {
 
   test('shows times in seconds, with more digits if milliseconds do not tell events apart', () => {
     const summarize = (unit: number): string => {
-      const events = [...lines('0 invoke read', '0 ok read 7')].map((event) => ({
+      const events = [...parseHistoryLines('0 invoke read', '0 ok read 7')].map((event) => ({
         ...event,
         time: 2e9 + event.time * unit,
       }))
-      const history = lines('0 invoke read', '0 ok read 7')
+      const history = parseHistoryLines('0 invoke read', '0 ok read 7')
       events.forEach(({ time }, at) => {
         history.columns.time[at] = time
       })

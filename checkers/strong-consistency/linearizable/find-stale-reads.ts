@@ -14,7 +14,7 @@
 import { NONE } from '../../core/history/history.ts'
 import { NEVER } from '../../shared/part.ts'
 import type { RegisterColumns } from '../../shared/registers/registers.ts'
-import { POLL_MASK } from './version-chains.ts'
+import { LIMIT_CHECK_MASK } from './version-chains.ts'
 
 export interface StaleRead {
   /** The operation that saw an overwritten or never-written value. */
@@ -36,7 +36,7 @@ export const findStaleReads = (
   const { key, start } = registers
   const opAt = getOperationsByPosition(registers, wanted)
   for (let position = 0; position < opAt.length; position++) {
-    if ((position & POLL_MASK) === 0) poll()
+    if ((position & LIMIT_CHECK_MASK) === 0) poll()
     const op = opAt[position]! - 1
     if (op < 0 || found.has(key[op]!)) continue
     if (start[op] === position) finder.begin(op)

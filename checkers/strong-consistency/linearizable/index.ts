@@ -15,7 +15,7 @@ import type { History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
 import { listLinearizabilityRules } from '../../rules/registers.ts'
-import { runWithinLimits, unlessOutOfLimits } from '../../shared/limits.ts'
+import { runWithinLimits, withLimitFallback } from '../../shared/limits.ts'
 import { decideWithoutSearch, type FastDecision } from './decide-without-search.ts'
 import { explainRejectedStep } from './explain-step.ts'
 import { minimizeViolation } from './minimize-violation.ts'
@@ -72,7 +72,7 @@ const proveViolation = <S, O>(
     kept.map((op) => start[op]!),
   )
   if (model.describeExpected === undefined || limits.isProofUnread) return anomaly
-  return unlessOutOfLimits(
+  return withLimitFallback(
     () => ({ ...anomaly, ...explainRejectedStep(history, restrictProblem(problem, kept), limits) }),
     () => anomaly,
   )

@@ -6,14 +6,14 @@ import casRegister, { configure } from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import {
   bruteForceLinearizable,
-  lines,
+  parseHistoryLines,
   randomHistories,
   restrictToOperations,
   type TestedDataType,
 } from '../../testing/histories.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { generateLinearizableHistory } from '../../testing/stores.ts'
-import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
+import { casRegisterDataType, kvDataType, registerDataType } from '../../testing/subjects.ts'
 import plugin, { linearizable } from './index.ts'
 
 const check = linearizable(casRegister)
@@ -76,7 +76,7 @@ describe('a register is linearizable when', () => {
     ],
   }
   for (const [claim, text] of Object.entries(valid))
-    test(claim, () => expect(check(lines(...text), unlimited).valid).toBe(true))
+    test(claim, () => expect(check(parseHistoryLines(...text), unlimited).valid).toBe(true))
 })
 
 describe('a register is not linearizable when', () => {
@@ -192,7 +192,7 @@ describe('a register is not linearizable when', () => {
   }
   for (const [claim, { text, message, type }] of Object.entries(invalid))
     test(claim, () => {
-      const history = lines(...text)
+      const history = parseHistoryLines(...text)
       const verdict = check(history, unlimited)
       if (verdict.valid !== false) throw new Error(`judged ${verdict.valid}`)
       const [anomaly] = verdict.anomalies
@@ -204,11 +204,11 @@ describe('a register is not linearizable when', () => {
   test('a compare-and-set fails wrongly, unless failedCas is set to drop', () => {
     const text = ['0 invoke write 1', '0 ok write 1', '1 invoke cas [1,2]', '1 fail cas [1,2]']
     const dropping = linearizable(configure({ failedCas: 'drop' }))
-    expect(dropping(lines(...text), unlimited).valid).toBe(true)
+    expect(dropping(parseHistoryLines(...text), unlimited).valid).toBe(true)
   })
 
   test('a read returns 0 before any write, unless the initial value is set to 0', () => {
-    const history = lines('0 invoke read', '0 ok read 0')
+    const history = parseHistoryLines('0 invoke read', '0 ok read 0')
     expect(linearizable(configure({ initial: 0 }))(history, unlimited).valid).toBe(true)
     expect(check(history, unlimited).valid).toBe(false)
   })
@@ -216,7 +216,11 @@ describe('a register is not linearizable when', () => {
 
 describe('the checker agrees with brute force', () => {
   const numRuns = propertyRuns(3000)
-  const subjects = { register: registerSubject, 'cas-register': casSubject, kv: kvSubject }
+  const subjects = {
+    register: registerDataType,
+    'cas-register': casRegisterDataType,
+    kv: kvDataType,
+  }
   for (const [name, subject] of Object.entries(subjects))
     test(`on random histories of a ${name}`, () => {
       const checker = linearizable(subject.model)
@@ -248,7 +252,7 @@ describe('a proof', () => {
       const seen = i === 1700 ? i - 100 : i
       events.push(`9 invoke read@${key}`, `9 ok read@${key} ${seen}`)
     }
-    const verdict = check(lines(...events), unlimited)
+    const verdict = check(parseHistoryLines(...events), unlimited)
     if (verdict.valid !== false) throw new Error('not found')
     const [anomaly] = verdict.anomalies
     expect(anomaly.ops.length).toBe(3)
@@ -257,8 +261,8 @@ describe('a proof', () => {
   })
 
   for (const [name, subject] of Object.entries({
-    register: registerSubject,
-    'cas-register': casSubject,
+    register: registerDataType,
+    'cas-register': casRegisterDataType,
   }))
     test(`for a ${name} is minimal: dropping any operation that no other depends on makes it linearizable`, () => {
       const { model } = subject
@@ -331,7 +335,7 @@ describe('time and memory limits', () => {
     text.push('61 invoke cas [5,7]', '62 invoke cas [7,5]', '63 invoke cas [9,7]')
     text.push('64 invoke cas [8,9]', '65 invoke cas [9,8]')
     for (const seen of [7, 5, 7]) text.push('60 invoke read', `60 ok read ${seen}`)
-    return lines(...text)
+    return parseHistoryLines(...text)
   }
 
   test('end a check with an unknown verdict that gives the reason and the progress', () => {
@@ -373,7 +377,7 @@ describe('time and memory limits', () => {
   })
 
   test('do not hide a violation on another key', () => {
-    const easy = lines('70 invoke read@z', '70 ok read@z 9')
+    const easy = parseHistoryLines('70 invoke read@z', '70 ok read@z 9')
     const both = History.from(
       [...hardHistory(), ...easy].map(({ index: _, time: __, ...event }) => ({
         key: 'h',
@@ -387,7 +391,7 @@ describe('time and memory limits', () => {
 })
 
 test('an operation that the model does not support gives an unknown verdict that names it', () => {
-  const verdict = plugin.check(lines('0 invoke add 1', '0 ok add 1'), unlimited)
+  const verdict = plugin.check(parseHistoryLines('0 invoke add 1', '0 ok add 1'), unlimited)
   expect(verdict).toMatchObject({
     valid: 'unknown',
     reason: expect.stringContaining('operation 0: f "add": expected read, write, cas or delete'),

@@ -50,7 +50,7 @@ export const findLongestPrefix = <S, O>(
   }
 }
 
-/** Returns the longest prefix and the operation that cannot follow it, as operation numbers. @throws OutOfLimits */
+/** Returns the longest prefix and the operation that cannot follow it, as operation numbers. @throws LimitExceededError */
 export const findLongestOrder = <S, O>(
   problem: SearchProblem<S, O>,
   limits: Limits,

@@ -7,7 +7,7 @@
  */
 import type { Limits } from '../../core/checker.ts'
 import type { Part, Primitive } from '../../core/model.ts'
-import { unlessOutOfLimits } from '../../shared/limits.ts'
+import { withLimitFallback } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
 import { NEVER } from '../../shared/part.ts'
 import { createSearch, restrictProblem, runSearch, type SearchProblem } from './problem.ts'
@@ -30,7 +30,7 @@ export const minimizeViolation = <S, O>(
   const violates = (kept: readonly number[]): boolean =>
     runSearch(createSearch(restrictProblem(problem, kept)), limits, budget) === 'violation'
   const all = problem.part.ops.map((_, number) => number)
-  const truncated = unlessOutOfLimits(
+  const truncated = withLimitFallback(
     () => cutAfterViolation(problem.part, deepest, dependents, violates),
     () => all,
   )

@@ -76,7 +76,7 @@ export const getFoundOrder = <S, O>(
   return reduced === undefined || reduced.certain !== undefined ? order : reduced.legalOrder(order)
 }
 
-/** Runs the search until the outcome is known, or for about `maxConfigurations` configurations. @throws OutOfLimits */
+/** Runs the search until the outcome is known, or for about `maxConfigurations` configurations. @throws LimitExceededError */
 export const runSearch = (
   search: LinearizationSearch,
   limits: Limits,

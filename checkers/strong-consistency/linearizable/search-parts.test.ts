@@ -11,7 +11,7 @@ import {
   type TestedDataType,
 } from '../../testing/histories.ts'
 import { assertWithCoverage, FIXED_SEED, propertyRuns } from '../../testing/runs.ts'
-import { casSubject, kvSubject } from '../../testing/subjects.ts'
+import { casRegisterDataType, kvDataType } from '../../testing/subjects.ts'
 import { linearizable } from './index.ts'
 
 const runs = propertyRuns(400)
@@ -79,17 +79,17 @@ const manyKeys = (key: fc.Arbitrary<EventInput[]>): fc.Arbitrary<History> =>
 const histories: Record<string, { model: Model; of: fc.Arbitrary<History>; runs: number }> = {
   'easy registers': {
     model: casRegister as Model,
-    of: manyKeys(easyKeys(casSubject as TestedDataType<unknown>)),
+    of: manyKeys(easyKeys(casRegisterDataType as TestedDataType<unknown>)),
     runs,
   },
   'registers that may be hard': {
     model: casRegister as Model,
-    of: manyKeys(fc.oneof(hardKey, easyKeys(casSubject as TestedDataType<unknown>))),
+    of: manyKeys(fc.oneof(hardKey, easyKeys(casRegisterDataType as TestedDataType<unknown>))),
     runs: Math.ceil(runs / 60),
   },
   'key-value stores': {
     model: kv as Model,
-    of: manyKeys(easyKeys(kvSubject as TestedDataType<unknown>)),
+    of: manyKeys(easyKeys(kvDataType as TestedDataType<unknown>)),
     runs,
   },
 }

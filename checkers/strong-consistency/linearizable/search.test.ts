@@ -6,13 +6,13 @@ import casRegister from '../../models/cas-register.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import {
   bruteForceLinearizable,
-  lines,
+  parseHistoryLines,
   randomHistories,
   type TestedDataType,
 } from '../../testing/histories.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { generateLinearizableHistory } from '../../testing/stores.ts'
-import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
+import { casRegisterDataType, kvDataType, registerDataType } from '../../testing/subjects.ts'
 import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { createProblem, createSearch } from './problem.ts'
 import { allPruningRules, type PruningRules } from './search.ts'
@@ -43,18 +43,18 @@ const search = <S, O>(history: History, model: Model<S, O>, rules: PruningRules)
 
 describe('the search, with all pruning rules on from the start or all off,', () => {
   const histories: Record<string, fc.Arbitrary<History>> = {
-    registers: randomHistories(registerSubject as TestedDataType<unknown>, 7),
-    'compare-and-set registers': randomHistories(casSubject as TestedDataType<unknown>, 7),
+    registers: randomHistories(registerDataType as TestedDataType<unknown>, 7),
+    'compare-and-set registers': randomHistories(casRegisterDataType as TestedDataType<unknown>, 7),
     'registers with unique values': uniqueWriteHistories(7, {
       unknown: 20,
       wrong: 8,
       reportsFoundValue: false,
     }),
-    'key-value stores': randomHistories(kvSubject as TestedDataType<unknown>, 6),
+    'key-value stores': randomHistories(kvDataType as TestedDataType<unknown>, 6),
   }
   for (const [name, arbitrary] of Object.entries(histories))
     test(`agrees with brute force on ${name}, and finds valid linearizations`, () => {
-      const model: Model = name.startsWith('key') ? kvSubject.model : (casRegister as Model)
+      const model: Model = name.startsWith('key') ? kvDataType.model : (casRegister as Model)
       const seen = { true: 0, false: 0 }
       assertWithCoverage(
         fc.property(arbitrary, fc.boolean(), (history, all) => {
@@ -105,7 +105,9 @@ describe('pruning unobserved writes (rule R7) still finds a linearization', () =
     ],
   }
   for (const [claim, text] of Object.entries(right))
-    test(claim, () => expect(search(lines(...text), casRegister, allRulesFromStart)).toBeDefined())
+    test(claim, () =>
+      expect(search(parseHistoryLines(...text), casRegister, allRulesFromStart)).toBeDefined(),
+    )
 })
 
 test('unobserved blind writes do not blow up the search: 100,000 configurations suffice for a long history', () => {

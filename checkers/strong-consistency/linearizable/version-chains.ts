@@ -17,7 +17,7 @@ export interface Contradiction {
 }
 
 /** Loops check the limits whenever these bits of their counter are zero. */
-export const POLL_MASK = 0xffff
+export const LIMIT_CHECK_MASK = 0xffff
 
 /** Indexes who wrote, read and replaced each register value, for keys whose written values are unique. */
 export class VersionChains {
@@ -36,7 +36,7 @@ export class VersionChains {
   private readonly open: Uint8Array
   readonly contradictions = new Map<number, Contradiction>()
 
-  /** Builds the index, and records the contradictions that it finds on the way. O(operations). @throws OutOfLimits */
+  /** Builds the index, and records the contradictions that it finds on the way. O(operations). @throws LimitExceededError */
   constructor(
     readonly registers: RegisterColumns,
     private readonly limits: Limits,
@@ -101,7 +101,7 @@ export class VersionChains {
     const { size, observed, installed, versions } = this.registers
     const { producer, repeats } = this
     for (let op = 0; op < size; op++) {
-      if ((op & POLL_MASK) === 0) this.poll()
+      if ((op & LIMIT_CHECK_MASK) === 0) this.poll()
       const version = installed[op]!
       // A compare-and-set of a value to itself is a read.
       if (version === NONE || version === observed[op]) continue
@@ -114,7 +114,7 @@ export class VersionChains {
     const { producer, firstEnd, lastStart } = this
     const { size, start, end, observed, installed } = this.registers
     for (let op = 0; op < size; op++) {
-      if ((op & POLL_MASK) === 0) this.poll()
+      if ((op & LIMIT_CHECK_MASK) === 0) this.poll()
       const version = observed[op]!
       if (version === NONE || end[op] === NEVER) continue
       const cause = producer[version]!

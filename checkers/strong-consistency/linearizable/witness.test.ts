@@ -5,13 +5,13 @@ import { History, type Key } from '../../core/history/history.ts'
 import casRegister from '../../models/cas-register.ts'
 import {
   bruteForceLinearizable,
-  lines,
+  parseHistoryLines,
   randomHistories,
   type TestedDataType,
 } from '../../testing/histories.ts'
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { generateLinearizableHistory } from '../../testing/stores.ts'
-import { casSubject, kvSubject, registerSubject } from '../../testing/subjects.ts'
+import { casRegisterDataType, kvDataType, registerDataType } from '../../testing/subjects.ts'
 import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { linearizable } from './index.ts'
 import { findOrderError } from './verify-order.ts'
@@ -24,9 +24,12 @@ const subjects: Record<
   { model: TestedDataType<unknown>['model']; histories: fc.Arbitrary<History> }
 > = {
   'registers with unique values': { model: casRegister, histories: unique },
-  registers: { model: registerSubject.model, histories: randomHistories(registerSubject, 6) },
-  'compare-and-set registers': { model: casRegister, histories: randomHistories(casSubject, 6) },
-  'key-value stores': { model: kvSubject.model, histories: randomHistories(kvSubject, 6) },
+  registers: { model: registerDataType.model, histories: randomHistories(registerDataType, 6) },
+  'compare-and-set registers': {
+    model: casRegister,
+    histories: randomHistories(casRegisterDataType, 6),
+  },
+  'key-value stores': { model: kvDataType.model, histories: randomHistories(kvDataType, 6) },
 }
 
 /** Truncates a key's history at event `until`. Operations that complete later become pending, or are dropped if they fail. */
@@ -76,7 +79,12 @@ describe('findWitness', () => {
 })
 
 describe('findOrderError rejects', () => {
-  const history = lines('0 invoke write 1', '0 ok write 1', '1 invoke read', '1 ok read 1')
+  const history = parseHistoryLines(
+    '0 invoke write 1',
+    '0 ok write 1',
+    '1 invoke read',
+    '1 ok read 1',
+  )
   const wrong: Record<string, readonly [readonly number[], string]> = {
     'an order with a step that the model does not allow': [
       [2, 0],
@@ -94,7 +102,12 @@ describe('findOrderError rejects', () => {
     )
 
   test('an order that violates real time', () => {
-    const twice = lines('0 invoke write 1', '0 ok write 1', '1 invoke write 2', '1 ok write 2')
+    const twice = parseHistoryLines(
+      '0 invoke write 1',
+      '0 ok write 1',
+      '1 invoke write 2',
+      '1 ok write 2',
+    )
     expect(findOrderError(twice, casRegister, [{ key: undefined, ops: [2, 0] }])).toBe(
       'operation 0 was over before one in front of it began',
     )

@@ -1,8 +1,8 @@
 /** Finds a linearization of each key or, if a key violates the model, its longest linearizable prefix. */
 import type { Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
-import { type Model, NotInModel, type RegisterSettings } from '../../core/model.ts'
-import { OutOfLimits } from '../../shared/limits.ts'
+import { type Model, type RegisterSettings, UnsupportedOperationError } from '../../core/model.ts'
+import { LimitExceededError } from '../../shared/limits.ts'
 import { splitIntoParts } from '../../shared/part.ts'
 import { getKeyName, toRegisterColumns } from '../../shared/registers/registers.ts'
 import { findLegalOrder, WriteBlocks } from './blocks.ts'
@@ -46,7 +46,8 @@ export const findWitness = <S, O>(
       ? { valid: true, orders }
       : { valid: 'unknown', reason: `the order that was found does not hold: ${wrong}` }
   } catch (error) {
-    if (!(error instanceof OutOfLimits || error instanceof NotInModel)) throw error
+    if (!(error instanceof LimitExceededError || error instanceof UnsupportedOperationError))
+      throw error
     return { valid: 'unknown', reason: error.message }
   }
 }

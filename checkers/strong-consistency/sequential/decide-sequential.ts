@@ -84,7 +84,7 @@ const addSources = (blocks: RegisterBlocks, ops: ReadonlySet<number>): ReadonlyS
 const getPositions = ({ start }: RegisterColumns, ops: ReadonlySet<number>): number[] =>
   [...ops].sort((a, b) => a - b).map((op) => start[op]!)
 
-/** Decides whether a history is sequentially consistent, trying the cheapest method first. @throws OutOfLimits, NotInModel */
+/** Decides whether a history is sequentially consistent, trying the cheapest method first. @throws LimitExceededError, UnsupportedOperationError */
 export const decideSequential = <S, O>(
   history: History,
   model: Model<S, O>,
@@ -96,7 +96,7 @@ export const decideSequential = <S, O>(
     if (typeof outcome !== 'string') return outcome
     why = outcome
   }
-  const linearizability = linearizable(model)(history, limitPolls(limits, LINEARIZABLE_POLLS))
+  const linearizability = linearizable(model)(history, withStepLimit(limits, LINEARIZABLE_POLLS))
   if (linearizability.valid === true) return { valid: true, stats: { linearizable: 'yes' } }
   return new AlternatingSearch(groupByProcess(history, model), limits, why).run()
 }
@@ -105,7 +105,7 @@ export const decideSequential = <S, O>(
 const LINEARIZABLE_POLLS = 1000
 
 /** Wraps `limits` so that they are also exceeded after `polls` checks. */
-export const limitPolls = (limits: Limits, polls: number): Limits => {
+export const withStepLimit = (limits: Limits, polls: number): Limits => {
   let left = polls
   return {
     exceeded: (bytes) => limits.exceeded(bytes) ?? (--left < 0 ? 'enough was tried' : undefined),

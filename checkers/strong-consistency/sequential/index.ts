@@ -16,7 +16,7 @@ import type { Model } from '../../core/model.ts'
 import { withRules } from '../../core/rule.ts'
 import casRegister from '../../models/cas-register.ts'
 import { objectRules } from '../../rules/registers.ts'
-import { runWithinLimits, unlessOutOfLimits } from '../../shared/limits.ts'
+import { runWithinLimits, withLimitFallback } from '../../shared/limits.ts'
 import { restrictHistory } from '../../shared/minimize.ts'
 import { type Contradiction, decideSequential } from './decide-sequential.ts'
 import { explainContradiction } from './explain-contradiction.ts'
@@ -50,7 +50,7 @@ const proveContradiction = <S, O>(
   limits: Limits,
 ): Anomaly => {
   const proof = restrictHistory(history, minimizeContradiction(history, model, core, limits))
-  const refuted = unlessOutOfLimits(
+  const refuted = withLimitFallback(
     () => {
       const again = decideSequential(proof.history, model, limits)
       return again.valid ? undefined : again.contradictions[0].refuted

@@ -5,10 +5,10 @@
 import type { Limits } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
-import { checkLimits, unlessOutOfLimits } from '../../shared/limits.ts'
+import { checkLimits, withLimitFallback } from '../../shared/limits.ts'
 import { minimize, restrictHistory } from '../../shared/minimize.ts'
 import { toRegisterColumns } from '../../shared/registers/registers.ts'
-import { AlternatingSearch, decideByBlocks, limitPolls } from './decide-sequential.ts'
+import { AlternatingSearch, decideByBlocks, withStepLimit } from './decide-sequential.ts'
 import { DependentOperations, groupByProcess } from './program.ts'
 
 /** The time budget for checking one candidate subset, counted in limit checks. */
@@ -34,7 +34,7 @@ export const minimizeContradiction = <S, O>(
       history,
       Array.from(ops, (op) => positionOf[op]!),
     )
-    return contradicts(rest.history, model, limitPolls(limits, POLLS_PER_CANDIDATE))
+    return contradicts(rest.history, model, withStepLimit(limits, POLLS_PER_CANDIDATE))
   }
   const all = program.ops.map((_, op) => op)
   const kept = minimize(all, violates, (some, dropped) => dependents.without(some, dropped))
@@ -43,7 +43,7 @@ export const minimizeContradiction = <S, O>(
 
 /** Whether a small history is certainly not sequentially consistent. */
 const contradicts = <S, O>(history: History, model: Model<S, O>, limits: Limits): boolean =>
-  unlessOutOfLimits(
+  withLimitFallback(
     () => {
       if (model.registers !== undefined) {
         const outcome = decideByBlocks(toRegisterColumns(history, model.registers), limits)

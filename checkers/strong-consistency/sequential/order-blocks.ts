@@ -24,7 +24,7 @@ import {
   getLatestWriteTimes,
   orderByRealTime,
 } from './guess-order.ts'
-import { Saturation } from './saturate.ts'
+import { OrderSaturator } from './saturate.ts'
 import { sortTopologically, sortWithGuesses } from './topological-sort.ts'
 
 /** An ordered pair of blocks of the same key. */
@@ -60,7 +60,7 @@ const MAX_REPAIRS = 12
 
 export class BlockOrdering {
   readonly order: BlockGraph
-  readonly saturation: Saturation
+  readonly saturation: OrderSaturator
   decisions = 0
   private readonly moments: Float64Array
   private readonly levels: BranchDecision[] = []
@@ -74,10 +74,10 @@ export class BlockOrdering {
   ) {
     this.order = new BlockGraph(blocks)
     this.moments = getLatestWriteTimes(blocks)
-    this.saturation = new Saturation(this.order, this.moments, limits)
+    this.saturation = new OrderSaturator(this.order, this.moments, limits)
   }
 
-  /** Returns a topological order of all nodes, or a proof that there is none. @throws OutOfLimits */
+  /** Returns a topological order of all nodes, or a proof that there is none. @throws LimitExceededError */
   run(): Int32Array | Refutation {
     const { saturation } = this
     checkLimits(this.limits, saturation.bytes)

@@ -27,7 +27,7 @@ export interface ProcessOrderedHistory<S, O> {
   readonly chains: readonly (readonly number[])[]
 }
 
-/** Parses a history with the model, and groups its operations by process. @throws NotInModel */
+/** Parses a history with the model, and groups its operations by process. @throws UnsupportedOperationError */
 export const groupByProcess = <S, O>(
   history: History,
   model: Model<S, O>,

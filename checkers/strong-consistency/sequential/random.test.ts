@@ -11,7 +11,7 @@ import { randomHistories, restrictToOperations } from '../../testing/histories.t
 import { assertWithCoverage, propertyRuns } from '../../testing/runs.ts'
 import { randomImplications } from '../../testing/sequential-histories.ts'
 import { bruteForceSequential } from '../../testing/sequential-oracle.ts'
-import { casSubject, kvSubject } from '../../testing/subjects.ts'
+import { casRegisterDataType, kvDataType } from '../../testing/subjects.ts'
 import { weakHistories } from '../../testing/weak-histories.ts'
 import { AlternatingSearch, decideByBlocks } from './decide-sequential.ts'
 import { sequential } from './index.ts'
@@ -35,10 +35,10 @@ describe('the verdict agrees with brute force or the general search', () => {
       model: casRegister,
     },
     'registers with overlapping operations': {
-      histories: randomHistories(casSubject, 7),
+      histories: randomHistories(casRegisterDataType, 7),
       model: casRegister,
     },
-    'a key-value store': { histories: randomHistories(kvSubject, 7), model: kv },
+    'a key-value store': { histories: randomHistories(kvDataType, 7), model: kv },
   }
   for (const [name, { histories, model }] of Object.entries(generators))
     test(`on ${name}, and each proof is minimal`, () => {

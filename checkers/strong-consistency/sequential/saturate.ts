@@ -24,7 +24,7 @@ const PROCESSES_PER_PASS = 32
 /** The minimum number of nodes that a pass visits, so that small histories are covered completely. */
 const MIN_WINDOW = 8192
 
-export class Saturation {
+export class OrderSaturator {
   rounds = 0
   stamp = 1
   private readonly clock: Int32Array

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import casRegister, { configure } from '../../models/cas-register.ts'
-import { lines, restrictToOperations } from '../../testing/histories.ts'
+import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { parsePrograms } from '../../testing/sequential-histories.ts'
 import plugin, { sequential } from './index.ts'
 
@@ -203,7 +203,9 @@ describe('the verdict is unknown', () => {
   })
 
   test('when the model cannot read the history', () => {
-    expect(plugin.check(lines('0 invoke add 1', '0 ok add 1'), unlimited)).toMatchObject({
+    expect(
+      plugin.check(parseHistoryLines('0 invoke add 1', '0 ok add 1'), unlimited),
+    ).toMatchObject({
       valid: 'unknown',
       reason: expect.stringContaining('operation 0: f "add"'),
     })
@@ -211,7 +213,12 @@ describe('the verdict is unknown', () => {
 })
 
 test('the checker uses the initial and failedCas settings of the model', () => {
-  const failed = lines('0 invoke read', '0 ok read 0', '0 invoke cas [0,1]', '0 fail cas [0,1]')
+  const failed = parseHistoryLines(
+    '0 invoke read',
+    '0 ok read 0',
+    '0 invoke cas [0,1]',
+    '0 fail cas [0,1]',
+  )
   expect(check(failed, unlimited).valid).toBe(false)
   expect(sequential(configure({ initial: 0 }))(failed, unlimited).valid).toBe(false)
   const dropping = configure({ initial: 0, failedCas: 'drop' })

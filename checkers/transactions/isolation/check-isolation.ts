@@ -22,7 +22,7 @@ import {
   resolveIsolationLevel,
   unsearchedLevels,
 } from '../../shared/isolation-lattice.ts'
-import { type Meter, OutOfLimits } from '../../shared/limits.ts'
+import { LimitExceededError, type ResourceMeter } from '../../shared/limits.ts'
 import { vacuousReason } from './accesses.ts'
 import { AnomalyTally } from './anomaly-tally.ts'
 import { buildTransactionColumns, countColumnBytes, type TransactionColumns } from './columns.ts'
@@ -38,8 +38,12 @@ import { WriterIndex } from './writers.ts'
 
 /** A data type's search for invalid reads and dependency cycles. */
 export interface AnomalySearch {
-  /** Adds the anomalies to the tally. @throws OutOfLimits */
-  readonly find: (transactions: TransactionColumns, tally: AnomalyTally, meter: Meter) => void
+  /** Adds the anomalies to the tally. @throws LimitExceededError */
+  readonly find: (
+    transactions: TransactionColumns,
+    tally: AnomalyTally,
+    meter: ResourceMeter,
+  ) => void
   /**
    * Whether the search infers a version order. Such a search always runs, even if the commit-order search has already proven
    * the requested level.
@@ -120,7 +124,7 @@ class IsolationCheck {
     private readonly type: DataType,
     private readonly requested: string,
     choice: IsolationOptions,
-    private readonly meter: Meter,
+    private readonly meter: ResourceMeter,
   ) {
     // With `tolerate`, describe every anomaly. Each round removes only the described anomalies, so a cap would add rounds.
     this.cycles = new AnomalyTally(choice.tolerate && Number.POSITIVE_INFINITY)
@@ -153,7 +157,7 @@ class IsolationCheck {
         if (decidesAllLevels) this.decideOthers()
       }
     } catch (error) {
-      if (!(error instanceof OutOfLimits)) throw error
+      if (!(error instanceof LimitExceededError)) throw error
       this.limitMessage = error.message
     }
     this.decider?.report(this.types(), this.orders)

@@ -8,7 +8,7 @@ import {
   NULL_CODE,
   READ,
   SCALAR,
-  valueFor,
+  valueOfCode,
 } from './columns.ts'
 import type { DataType } from './initial.ts'
 import { WriterIndex } from './writers.ts'
@@ -61,7 +61,7 @@ describe('the columns of a history', () => {
     expect([columns.kind[next], columns.length[next]]).toEqual([READ, 2])
     expect(columns.names.lists.values(columns.value[next]!, 2)).toEqual([7, 8])
     expect(columns.owner[next]).toBe(0)
-    expect(valueFor(columns, columns.value[columns.first[1]!]!)).toBe('two')
+    expect(valueOfCode(columns, columns.value[columns.first[1]!]!)).toBe('two')
   })
 
   test('store the reads [7] and [7, 8] as two prefixes of one list', () => {

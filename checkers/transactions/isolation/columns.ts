@@ -19,7 +19,7 @@ import {
 import { type MicroOperations, SCALAR } from '../../core/history/micro-operations.ts'
 import { TRANSACTION } from '../../core/history/values.ts'
 import { getOwnValue } from '../../core/maps.ts'
-import { NotInModel } from '../../core/model.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
 import { filterIndices } from '../../shared/sorting.ts'
 import {
@@ -83,7 +83,7 @@ export interface TransactionColumns {
 /**
  * Converts a history to columns of transactions. O(micro-operations)
  * @param deletes whether a transaction may write null or the initial value to a register
- * @throws NotInModel if an operation is not a transaction of the data type
+ * @throws UnsupportedOperationError if an operation is not a transaction of the data type
  */
 export const buildTransactionColumns = (
   history: History,
@@ -97,7 +97,7 @@ export const buildTransactionColumns = (
 export const getKeyName = ({ names }: TransactionColumns, key: number): Key => names.keys[key]!
 
 /** The value that a code stands for. */
-export const valueFor = ({ names }: TransactionColumns, code: number): unknown =>
+export const valueOfCode = ({ names }: TransactionColumns, code: number): unknown =>
   names.elements.value(code)
 
 /** The initial elements of a list. */
@@ -304,8 +304,10 @@ class TransactionParser {
       )
   }
 
-  private error(position: number, message: string): NotInModel {
-    return new NotInModel(`operation ${this.history.columns.index[position]}: ${message}`)
+  private error(position: number, message: string): UnsupportedOperationError {
+    return new UnsupportedOperationError(
+      `operation ${this.history.columns.index[position]}: ${message}`,
+    )
   }
 }
 

@@ -5,7 +5,7 @@
 import type { Anomaly } from '../../core/checker.ts'
 import { findCyclicComponents } from '../../shared/components.ts'
 import { buildDigraph, countDigraphBytes, type EdgeList, isAcyclic } from '../../shared/graph.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { PROCESS, REALTIME, relationName } from '../../shared/relations.ts'
 import type { AnomalyTally } from './anomaly-tally.ts'
 import { type ClassifiedCycle, classifyCycles } from './classes.ts'
@@ -32,14 +32,14 @@ export interface DependencyExplainer {
 
 /**
  * Adds every class of cycle to the tally. O(transactions + edges), plus the searches for cycles.
- * @throws OutOfLimits
+ * @throws LimitExceededError
  */
 export const findCycles = (
   transactions: TransactionColumns,
   edges: EdgeList,
   explainer: DependencyExplainer,
   tally: AnomalyTally,
-  meter: Meter,
+  meter: ResourceMeter,
 ): void => {
   addRealtimeOrder(transactions, edges)
   meter.hold(edges.bytes + transactions.history.length * 4)

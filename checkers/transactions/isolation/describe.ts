@@ -6,7 +6,7 @@ import {
   NULL_CODE,
   SCALAR,
   type TransactionColumns,
-  valueFor,
+  valueOfCode,
 } from './columns.ts'
 import type { WriterIndex } from './writers.ts'
 
@@ -22,7 +22,7 @@ export const formatKey = (transactions: TransactionColumns, key: number): string
 
 /** Formats a single value from its code. */
 export const formatValue = (transactions: TransactionColumns, code: number): string =>
-  code === NULL_CODE ? 'nil' : show(primitive(valueFor(transactions, code)))
+  code === NULL_CODE ? 'nil' : show(primitive(valueOfCode(transactions, code)))
 
 /** Formats a list of codes, and omits the start of a long list: "[1 2 3]", "[… 7 8]". */
 export const formatList = (transactions: TransactionColumns, codes: ArrayLike<number>): string => {

@@ -2,7 +2,7 @@
 
 import { NULL_CODE } from '../../core/history/elements.ts'
 import type { MicroOperations } from '../../core/history/micro-operations.ts'
-import { NotInModel } from '../../core/model.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
 
 /** The workload of a transactional history: appends to lists, or writes to registers. */
 export type DataType = 'list-append' | 'rw-register'
@@ -22,7 +22,7 @@ export interface EncodedInitialValues {
   readonly elements: ReadonlyMap<number, Int32Array>
 }
 
-/** Converts the user's initial values to integer codes. O(keys) @throws NotInModel if a value is invalid for the data type */
+/** Converts the user's initial values to integer codes. O(keys) @throws UnsupportedOperationError if a value is invalid for the data type */
 export const encodeInitialValues = (
   { keys, elements }: MicroOperations,
   type: DataType,
@@ -46,10 +46,12 @@ export const encodeInitialValues = (
   return { initial, elements: lists }
 }
 
-/** Returns `chosen` after validating it: a register may start with any value, a list only with a list. @throws NotInModel */
+/** Returns `chosen` after validating it: a register may start with any value, a list only with a list. @throws UnsupportedOperationError */
 export const validateInitialValues = <T extends InitialValues>(type: DataType, chosen: T): T => {
   const all = [chosen.initial ?? null, ...Object.values(chosen.initials ?? {})]
   const wrong = all.find((value) => value !== null && !Array.isArray(value))
   if (type === 'rw-register' || wrong === undefined) return chosen
-  throw new NotInModel(`initial state ${JSON.stringify(wrong)}: expected a list of elements`)
+  throw new UnsupportedOperationError(
+    `initial state ${JSON.stringify(wrong)}: expected a list of elements`,
+  )
 }

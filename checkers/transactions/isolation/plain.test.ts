@@ -1,7 +1,7 @@
 /** Tests the checkers on Jepsen's original, non-transactional formats, each with a valid history and a violation. */
 import { describe, expect, test } from 'vitest'
 import { type Checker, unlimited, type Verdict } from '../../core/checker.ts'
-import { lines } from '../../testing/histories.ts'
+import { parseHistoryLines } from '../../testing/histories.ts'
 import { causalReverseChecker } from '../causal-reverse.ts'
 import { dirtyReadChecker } from '../dirty-read.ts'
 import { longForkChecker } from '../long-fork.ts'
@@ -10,7 +10,7 @@ import { monotonicChecker } from '../monotonic/index.ts'
 /** Checks a sequential history. Each operation is written `PROCESS F[@KEY] ARGUMENT -> RESULT`, where RESULT may be `!fail`. */
 const judge = (check: Checker, ...operations: readonly string[]): Verdict =>
   check(
-    lines(
+    parseHistoryLines(
       ...operations.flatMap((text) => {
         const [, process, f, asked, found] = /^(\d+) (\S+) (.*) -> (.*)$/.exec(text)!
         const end = found === '!fail' ? `fail ${f} ${asked} !aborted` : `ok ${f} ${found}`

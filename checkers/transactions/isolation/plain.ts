@@ -11,13 +11,13 @@ import {
   type Operation,
 } from '../../core/history/history.ts'
 import { TRANSACTION } from '../../core/history/values.ts'
-import { NotInModel } from '../../core/model.ts'
+import { UnsupportedOperationError } from '../../core/model.ts'
 import { keyNames } from '../../shared/key-names.ts'
 
 export type MicroOperation = readonly [f: 'r' | 'w', key: Key, value: unknown]
 
 /** Whether the history has only plain operations such as `read` and `write`, and no transactions. */
-export const isPlainOperation = ({ fs, length, columns: { value } }: History): boolean =>
+export const hasOnlyPlainOperations = ({ fs, length, columns: { value } }: History): boolean =>
   !fs.includes('txn') && !value.kind.subarray(0, length).includes(TRANSACTION)
 
 /** Converts each client operation to a `txn` without a key. Indexes and times are preserved. O(events + micro-operations) */
@@ -41,7 +41,7 @@ export const asTransactions = (
   return History.from(events)
 }
 
-/** The rows that a read returned, or undefined if it is not ok. @throws NotInModel if its value is not a list */
+/** The rows that a read returned, or undefined if it is not ok. @throws UnsupportedOperationError if its value is not a list */
 export const parseReadRows = ({
   invoke,
   completion,
@@ -49,7 +49,7 @@ export const parseReadRows = ({
 }: Operation): readonly unknown[] | undefined => {
   if (outcome !== 'ok') return undefined
   if (Array.isArray(completion!.value)) return completion!.value
-  throw new NotInModel(`the read ${invoke.index} completed without a list of rows`)
+  throw new UnsupportedOperationError(`the read ${invoke.index} completed without a list of rows`)
 }
 
 /** Converts any value to a row key. */
@@ -59,4 +59,5 @@ export const toRowKey = (value: unknown): Key => keyNames.of(value)
 export const unexpectedPlainOperation = (
   { invoke: { index, f } }: Operation,
   expected: string,
-): NotInModel => new NotInModel(`operation ${index}: f ${JSON.stringify(f)}: expected ${expected}`)
+): UnsupportedOperationError =>
+  new UnsupportedOperationError(`operation ${index}: f ${JSON.stringify(f)}: expected ${expected}`)

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { buildDigraph, EdgeList } from '../../shared/graph.ts'
 import { PASS, RW } from '../../shared/relations.ts'
-import { linkAll, Ranges } from './ranges.ts'
+import { addAllPairEdges, Ranges } from './ranges.ts'
 
 /** The transactions that `from` reaches by one rw edge, followed by any number of helper nodes. */
 const reachableTargets = (
@@ -49,7 +49,7 @@ test('linkAll links each source to every other target with O(n log n) edges', ()
   fc.assert(
     fc.property(some, some, (sources, targets) => {
       const edges = new EdgeList(MAX_NODES)
-      linkAll(edges, sources, targets, RW)
+      addAllPairEdges(edges, sources, targets, RW)
       for (const from of sources)
         expect(reachableTargets(edges, from, MAX_NODES)).toEqual(
           targets.filter((to) => to !== from).sort((a, b) => a - b),

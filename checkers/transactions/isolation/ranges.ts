@@ -78,7 +78,7 @@ export class Ranges {
 }
 
 /** Links every source to every target other than itself. @param targets must not contain duplicates */
-export const linkAll = (
+export const addAllPairEdges = (
   edges: EdgeList,
   sources: readonly number[],
   targets: readonly number[],

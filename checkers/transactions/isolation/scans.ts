@@ -9,7 +9,7 @@
  */
 import { type EventInput, History, INVOKE, NEMESIS } from '../../core/history/history.ts'
 import { TRANSACTION } from '../../core/history/values.ts'
-import { NotInModel, primitive } from '../../core/model.ts'
+import { primitive, UnsupportedOperationError } from '../../core/model.ts'
 
 export interface PredicateScan {
   /** The transaction that ran the scan. `step` is the number of its micro-operations that came before the scan. */
@@ -52,7 +52,7 @@ export const hasRowOperations = ({ fs, length, columns: { value, process } }: Hi
 /**
  * Rewrites inserts, deletes and predicate reads as plain reads and writes. O(micro-operations + rows)
  * @param initialKeys rows that exist from the start, even if no operation names them
- * @throws NotInModel
+ * @throws UnsupportedOperationError
  */
 export const readRows = (history: History, initialKeys: readonly string[]): RowHistory =>
   hasRowOperations(history)
@@ -82,7 +82,7 @@ const parsePredicate = (
       text: `the rows with value mod ${first} = ${second}`,
       matches: (value) => typeof value === 'number' && ((value % first) + first) % first === second,
     }
-  throw new NotInModel(
+  throw new UnsupportedOperationError(
     `operation ${index}: predicate ${JSON.stringify(predicate)}: expected "true", ["=", value] or ["mod", divisor, remainder]`,
   )
 }
@@ -121,7 +121,9 @@ class RowReader {
     const value: unknown = outcome === 'ok' ? completion!.value : invoke.value
     if (invoke.f === 'init') {
       if (!isMap(value) || outcome !== 'ok' || this.initials !== undefined)
-        throw new NotInModel(`operation ${index}: expected one successful init, with a map of rows`)
+        throw new UnsupportedOperationError(
+          `operation ${index}: expected one successful init, with a map of rows`,
+        )
       this.initials = value
       return Object.keys(value).map((key) => ['r', key, null])
     }
@@ -151,7 +153,7 @@ class RowReader {
     index: number,
   ): Readonly<Record<string, unknown>> {
     if (!isMap(rows))
-      throw new NotInModel(
+      throw new UnsupportedOperationError(
         `operation ${index}: rows ${JSON.stringify(rows)}: expected a map of keys to values`,
       )
     for (const [key, value] of Object.entries(rows))

@@ -7,7 +7,7 @@ import {
   buildTransactionColumns,
   getKeyName,
   type TransactionColumns,
-  valueFor,
+  valueOfCode,
 } from './columns.ts'
 import { WriterIndex } from './writers.ts'
 
@@ -30,7 +30,7 @@ const expectSameAsMap = (writes: readonly Write[], absent: readonly Write[]): vo
   const duplicates: number[] = []
   for (let one = 0; one < size; one++) {
     const at = first[one]!
-    const name = `${getKeyName(transactions, key[at]!)} ${valueFor(transactions, value[at]!)}`
+    const name = `${getKeyName(transactions, key[at]!)} ${valueOfCode(transactions, value[at]!)}`
     if (known.has(name)) duplicates.push(at)
     else known.set(name, at)
   }

@@ -12,14 +12,14 @@
 import type { Anomaly, CheckerPlugin, Edge, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import { appendTo } from '../../core/maps.ts'
-import { NotInModel, primitive } from '../../core/model.ts'
+import { primitive, UnsupportedOperationError } from '../../core/model.ts'
 import { onlyIfBroken, withRules } from '../../core/rule.ts'
 import { convergenceRules, setRules } from '../../rules/collections.ts'
 import { pickIsolationRules } from '../../rules/transactions.ts'
 import { type Cycle, findShortCycles } from '../../shared/cycles.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { buildDigraph, EdgeList } from '../../shared/graph.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { PASS } from '../../shared/relations.ts'
 import { listReadWriteSets } from '../isolation/accesses.ts'
 import {
@@ -27,10 +27,14 @@ import {
   NULL_CODE,
   SCALAR,
   type TransactionColumns,
-  valueFor,
+  valueOfCode,
 } from '../isolation/columns.ts'
 import { formatKey, formatRead, operation, toInvocationIndexes } from '../isolation/describe.ts'
-import { asTransactions, isPlainOperation, unexpectedPlainOperation } from '../isolation/plain.ts'
+import {
+  asTransactions,
+  hasOnlyPlainOperations,
+  unexpectedPlainOperation,
+} from '../isolation/plain.ts'
 import { checkRows, hasRows } from './rows.ts'
 
 const MAX_REPORTED = 10
@@ -67,7 +71,7 @@ const convertCounterReads = (history: History): History =>
         return Object.entries(numbers).map(([key, one]) => ['r', key, one ?? MISSING])
     // An increment that only echoes its argument has not read the counter.
     if (f === 'inc' && primitive(found) === primitive(argument)) return []
-    throw new NotInModel(
+    throw new UnsupportedOperationError(
       `operation ${operation.invoke.index}: value ${JSON.stringify(found)}: expected numbers by key, or ` +
         '[timestamp, number]; lists are read in transactions, [["r", key, list]]',
     )
@@ -77,7 +81,7 @@ const convertCounterReads = (history: History): History =>
 const isTimestampedNumber = (value: unknown): value is readonly [string, unknown] =>
   Array.isArray(value) && value.length === 2 && typeof value[0] === 'string'
 
-const checkGrowth = (transactions: TransactionColumns, meter: Meter): Verdict => {
+const checkGrowth = (transactions: TransactionColumns, meter: ResourceMeter): Verdict => {
   const byKey = groupReadsByKey(transactions, meter)
   const backwards = [...byKey.values()].flatMap((all) => findBackwardsReads(transactions, all))
   if (backwards.length === 0) meter.poll()
@@ -97,7 +101,7 @@ const checkGrowth = (transactions: TransactionColumns, meter: Meter): Verdict =>
 
 const groupReadsByKey = (
   transactions: TransactionColumns,
-  meter: Meter,
+  meter: ResourceMeter,
 ): ReadonlyMap<number, readonly ListRead[]> => {
   const byKey = new Map<number, ListRead[]>()
   for (const { one, reads } of listReadWriteSets(transactions)) {
@@ -113,7 +117,7 @@ const groupReadsByKey = (
 const sizeOf = (transactions: TransactionColumns, at: number): number => {
   const { length, value } = transactions
   if (length[at] !== SCALAR) return length[at]!
-  return value[at] === NULL_CODE ? 0 : Number(valueFor(transactions, value[at]!))
+  return value[at] === NULL_CODE ? 0 : Number(valueOfCode(transactions, value[at]!))
 }
 
 /** Finds each read that returned a shorter list than an earlier read by the same process, and returns both reads. */
@@ -215,7 +219,7 @@ const explainGrowthEdge = (
 export const monotonicChecker = withRules(
   rules,
   definePerKeyChecker('monotonic', (history, meter) => {
-    if (!isPlainOperation(history))
+    if (!hasOnlyPlainOperations(history))
       return checkGrowth(buildTransactionColumns(history, 'list-append'), meter)
     return hasRows(history)
       ? checkRows(history, meter)

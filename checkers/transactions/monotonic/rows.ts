@@ -10,7 +10,7 @@ import type { History, Operation } from '../../core/history/history.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
 import { compareNumbers, type ExactNumber, parseExactNumber } from '../../shared/exact-numbers.ts'
 import { abbreviateList, pluralize } from '../../shared/format.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { parseReadRows, unexpectedPlainOperation } from '../isolation/plain.ts'
 
 interface Row {
@@ -29,7 +29,7 @@ const parseRow = (value: unknown): readonly Row[] => {
 /** Whether the history has `add` operations, and thus comes from the row-based variant of the workload. */
 export const hasRows = ({ fs }: History): boolean => fs.includes('add')
 
-export const checkRows = (history: History, meter: Meter): Verdict => {
+export const checkRows = (history: History, meter: ResourceMeter): Verdict => {
   const adds: Operation[] = []
   let last: Operation | undefined
   for (const operation of history.operations()) {

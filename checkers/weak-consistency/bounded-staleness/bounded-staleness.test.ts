@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import counter from '../../models/kv.ts'
-import { lines, restrictToOperations } from '../../testing/histories.ts'
+import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import plugin, { boundedStaleness } from './index.ts'
 
 /** A history that writes 1, 2 and 3 in sequence and then reads `value`. The operations start one second apart. */
@@ -54,7 +54,7 @@ test('a stale read is a violation only if it exceeds the configured bound', () =
 })
 
 test('reading a new value and then the old one during a write is 2-atomic, but not 1-atomic', () => {
-  const history = lines(
+  const history = parseHistoryLines(
     '0 invoke write 1',
     '0 ok write 1',
     '0 invoke write 2',
@@ -80,7 +80,12 @@ test('thin-air reads and future reads are violations even if no bound is set', (
 })
 
 test('an indeterminate write that nobody read makes no read stale', () => {
-  const history = lines('0 invoke write 1', '0 info write 1', '1 invoke read', '1 ok read null')
+  const history = parseHistoryLines(
+    '0 invoke write 1',
+    '0 info write 1',
+    '1 invoke read',
+    '1 ok read null',
+  )
   expect(plugin.check(history, unlimited)).toMatchObject({ valid: true, stats: { versions: 1 } })
 })
 
@@ -95,7 +100,9 @@ test('the verdict is unknown if a value is written twice', () => {
 
 test('a model or operation that is not a register is rejected', () => {
   expect(plugin.against(counter)).toContain('staleness is judged for registers')
-  expect(plugin.check(lines('0 invoke add 1', '0 ok add 1'), unlimited).valid).toBe('unknown')
+  expect(plugin.check(parseHistoryLines('0 invoke add 1', '0 ok add 1'), unlimited).valid).toBe(
+    'unknown',
+  )
 })
 
 test('exceeding a limit gives an unknown verdict that names the limit', () => {

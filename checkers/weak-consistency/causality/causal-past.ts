@@ -15,7 +15,7 @@
  */
 
 import { NONE } from '../../core/history/typed-arrays.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { VectorClocks } from './clocks.ts'
 import { OrderConstraints } from './implied.ts'
 import { LastWrites } from './last-writes.ts'
@@ -42,7 +42,7 @@ export class CausalPast {
   constructor(
     private readonly history: SessionHistory,
     private readonly precedence: PrecedenceGraph,
-    private readonly meter: Meter,
+    private readonly meter: ResourceMeter,
     /** If set, only this session's reads produce constraints. */
     private readonly observer?: number,
     /** Whether to keep the vector clocks of all writers instead of freeing them. `precedes` needs them. */
@@ -68,7 +68,7 @@ export class CausalPast {
   /**
    * Visits all transactions in topological order, and fills `implied`. O(n · sessions)
    * @returns false if there is a cycle
-   * @throws OutOfLimits
+   * @throws LimitExceededError
    */
   visitAll(): boolean {
     const { happened } = this.history

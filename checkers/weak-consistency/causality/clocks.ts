@@ -4,7 +4,7 @@
  */
 
 import { growArray, NONE } from '../../core/history/typed-arrays.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 
 export class VectorClocks {
   /**
@@ -19,7 +19,7 @@ export class VectorClocks {
   constructor(
     size: number,
     readonly sessions: number,
-    private readonly meter: Meter,
+    private readonly meter: ResourceMeter,
   ) {
     this.row = new Int32Array(size).fill(NONE)
     this.items = new Int32Array(sessions * 16)
@@ -31,14 +31,14 @@ export class VectorClocks {
     return this.row[one]! * this.sessions
   }
 
-  /** Allocates an empty clock for a transaction. @throws OutOfLimits */
+  /** Allocates an empty clock for a transaction. @throws LimitExceededError */
   create(one: number): void {
     this.row[one] = this.free.pop() ?? this.allocateRow()
     const at = this.at(one)
     this.items.fill(NONE, at, at + this.sessions)
   }
 
-  /** Gives transaction `to` a copy of the clock of `from`. @throws OutOfLimits */
+  /** Gives transaction `to` a copy of the clock of `from`. @throws LimitExceededError */
   copy(from: number, to: number): void {
     this.row[to] = this.free.pop() ?? this.allocateRow()
     const { items, sessions } = this

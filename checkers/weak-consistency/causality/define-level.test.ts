@@ -3,7 +3,7 @@ import { type Limits, unlimited, type Verdict } from '../../core/checker.ts'
 import { type EventInput, History } from '../../core/history/history.ts'
 import kv from '../../models/kv.ts'
 import register from '../../models/register.ts'
-import { lines } from '../../testing/histories.ts'
+import { parseHistoryLines } from '../../testing/histories.ts'
 import { type CheckerWithOracle, weakLevels } from '../../testing/levels.ts'
 import causal from '../causal.ts'
 import convergence from '../causal-convergence.ts'
@@ -28,13 +28,13 @@ describe('each level reports that it cannot check', () => {
   })
 
   test('an operation that registers do not support', () => {
-    const history = lines('0 invoke pop', '0 ok pop 1')
+    const history = parseHistoryLines('0 invoke pop', '0 ok pop 1')
     for (const [, { plugin }] of each)
       expect(reason(plugin.check(history, unlimited))).toContain('operation 0: f "pop"')
   })
 
   test('a read of a value that was written twice', () => {
-    const twice = lines(
+    const twice = parseHistoryLines(
       '0 invoke write@x 1',
       '0 ok write@x 1',
       '0 invoke write@x 2',
@@ -50,21 +50,26 @@ describe('each level reports that it cannot check', () => {
   })
 
   test('a read of the initial value when that value was also written', () => {
-    const history = lines('0 invoke write null', '0 ok write null', '0 invoke read', '0 ok read')
+    const history = parseHistoryLines(
+      '0 invoke write null',
+      '0 ok write null',
+      '0 invoke read',
+      '0 ok read',
+    )
     expect(reason(causal.check(history, unlimited))).toBe(
       'the initial value nil was written as well: a read of it may have come from either',
     )
   })
 
   test('a failed compare-and-set that does not return the current value', () => {
-    const history = lines('0 invoke cas@x [1,2]', '0 fail cas@x [1,2]')
+    const history = parseHistoryLines('0 invoke cas@x [1,2]', '0 fail cas@x [1,2]')
     expect(reason(causal.check(history, unlimited))).toBe(
       'operation 0, a failed compare-and-set from 1 of key x, does not tell what it saw instead',
     )
   })
 
   test('a read of 1 after an indeterminate compare-and-set from 1 to 1, which may be a second write of 1', () => {
-    const history = lines(
+    const history = parseHistoryLines(
       '0 invoke write 1',
       '0 ok write 1',
       '0 invoke write 2',
@@ -84,12 +89,12 @@ describe('when a value is written more than once', () => {
   const twice = ['0 invoke write@x 1', '0 ok write@x 1', '1 invoke write@x 1', '1 ok write@x 1']
 
   test('a thin-air read is still found', () => {
-    const history = lines(...twice, '2 invoke read@x', '2 ok read@x 7')
+    const history = parseHistoryLines(...twice, '2 invoke read@x', '2 ok read@x 7')
     for (const [, { plugin }] of each) expect(plugin.check(history, unlimited).valid).toBe(false)
   })
 
   test('a violation among unambiguous reads is still found', () => {
-    const history = lines(
+    const history = parseHistoryLines(
       ...twice,
       '2 invoke read@x',
       '2 ok read@x 1',
@@ -103,13 +108,13 @@ describe('when a value is written more than once', () => {
   })
 
   test('the history is valid if that value is never read', () => {
-    expect(causal.check(lines(...twice), unlimited).valid).toBe(true)
+    expect(causal.check(parseHistoryLines(...twice), unlimited).valid).toBe(true)
   })
 })
 
 describe('a proof', () => {
   test('describes each step of the causal chain', () => {
-    const history = lines(
+    const history = parseHistoryLines(
       '0 invoke write@x 1',
       '0 ok write@x 1',
       '1 invoke read@x',
@@ -144,7 +149,7 @@ describe('a proof', () => {
   })
 
   test('with an indeterminate write names the read that observed it', () => {
-    const history = lines(
+    const history = parseHistoryLines(
       '0 invoke cas@x [null,1]',
       '0 info cas@x [null,1]',
       '1 invoke read@x',
@@ -171,7 +176,7 @@ describe('a proof', () => {
         `0 invoke read@${key}`,
         `0 ok read@${key}`,
       )
-    const verdict = causal.check(lines(...text), unlimited)
+    const verdict = causal.check(parseHistoryLines(...text), unlimited)
     if (verdict.valid !== false) throw new Error('not found')
     expect(verdict.anomalies.length).toBe(10)
     expect(verdict.stats).toMatchObject({ violations: 1000 })
@@ -187,7 +192,7 @@ describe('a proof', () => {
     add(1, 'write', 'x', 10_002)
     for (const process of [2, 3]) add(process, 'read', 'x', process === 2 ? 10_001 : 10_002)
     for (const process of [2, 3]) add(process, 'read', 'x', process === 2 ? 10_002 : 10_001)
-    const verdict = convergence.check(lines(...text), unlimited)
+    const verdict = convergence.check(parseHistoryLines(...text), unlimited)
     if (verdict.valid !== false) throw new Error('not found')
     expect(verdict.anomalies.map(({ type, ops }) => [type, ops.length])).toEqual([['cyclic-cf', 6]])
   })

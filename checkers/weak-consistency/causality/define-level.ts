@@ -5,11 +5,11 @@
 
 import { type Anomaly, type Checker, type CheckerPlugin, unlimited } from '../../core/checker.ts'
 import type { Model, RegisterSettings } from '../../core/model.ts'
-import { ALL_OTHERS, withRules } from '../../core/rule.ts'
+import { MATCH_ANY_ANOMALY, withRules } from '../../core/rule.ts'
 import casRegister from '../../models/cas-register.ts'
 import { objectRules, sessionRules } from '../../rules/registers.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
-import { Meter, runWithinLimits } from '../../shared/limits.ts'
+import { ResourceMeter, runWithinLimits } from '../../shared/limits.ts'
 import { minimize } from '../../shared/minimize.ts'
 import { toRegisterColumns } from '../../shared/registers/registers.ts'
 import { describeFinding } from './describe-finding.ts'
@@ -18,7 +18,7 @@ import {
   buildRegisterSessions,
   type RegisterSessions,
   restrictSessions,
-  withWitnesses,
+  withWitnessReads,
 } from './sessions.ts'
 
 /**
@@ -30,13 +30,13 @@ export const defineLevel = (
   search: SessionSearch,
   rule: keyof typeof sessionRules,
 ): Required<Pick<CheckerPlugin, 'check' | 'against'>> => {
-  const rules = [objectRules.phantom, { ...sessionRules[rule], anomalies: ALL_OTHERS }]
+  const rules = [objectRules.phantom, { ...sessionRules[rule], anomalies: MATCH_ANY_ANOMALY }]
   const makeChecker = (name: string, settings: RegisterSettings): Checker =>
     withRules(rules, (history, limits) =>
       runWithinLimits(`the model ${name}`, () => {
         const columns = toRegisterColumns(history, settings)
         const sessions = buildRegisterSessions(columns)
-        const meter = new Meter(
+        const meter = new ResourceMeter(
           limits,
           columns.size * 24 + columns.versions.bytes + sessions.size * 45,
         )
@@ -70,9 +70,9 @@ export const minimizeFinding = (
   sessions: RegisterSessions,
   finding: SessionViolation,
   search: SessionSearch,
-  meter: Meter,
+  meter: ResourceMeter,
 ): [RegisterSessions, SessionViolation] => {
-  const proof = restrictSessions(sessions, withWitnesses(sessions, finding.ops))
+  const proof = restrictSessions(sessions, withWitnessReads(sessions, finding.ops))
   const violates = (some: readonly number[]): boolean => {
     meter.poll()
     return search(restrictSessions(proof, some), meter).total > 0
@@ -83,5 +83,5 @@ export const minimizeFinding = (
     return rest.size === kept.length ? [] : kept.filter((op) => rest.has(op))
   }
   const minimal = restrictSessions(proof, minimize([...proof.row.keys()], violates, without))
-  return [minimal, search(minimal, new Meter(unlimited, 0)).findings[0]!]
+  return [minimal, search(minimal, new ResourceMeter(unlimited, 0)).findings[0]!]
 }

@@ -1,5 +1,5 @@
 /** A violation of a consistency level, with the operations that prove it. */
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import type { ProofEdge } from './session-history.ts'
 import type { RegisterSessions } from './sessions.ts'
 
@@ -35,8 +35,11 @@ export interface SessionSearchResult {
   readonly total: number
 }
 
-/** Searches sessions for violations of one consistency level. @throws OutOfLimits */
-export type SessionSearch = (sessions: RegisterSessions, meter: Meter) => SessionSearchResult
+/** Searches sessions for violations of one consistency level. @throws LimitExceededError */
+export type SessionSearch = (
+  sessions: RegisterSessions,
+  meter: ResourceMeter,
+) => SessionSearchResult
 
 /** The maximum number of findings reported per type. */
 export const MAX_FINDINGS = 10

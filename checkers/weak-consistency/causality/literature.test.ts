@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
-import { lines, restrictToOperations } from '../../testing/histories.ts'
+import { parseHistoryLines, restrictToOperations } from '../../testing/histories.ts'
 import { type CheckerWithOracle, type LevelName, weakLevels } from '../../testing/levels.ts'
 
 /**
@@ -9,7 +9,7 @@ import { type CheckerWithOracle, type LevelName, weakLevels } from '../../testin
  * run one after another, which is harmless because these levels ignore real time.
  */
 const sessions = (...text: readonly string[]): History =>
-  lines(
+  parseHistoryLines(
     ...text.flatMap((session, process) =>
       session.split(' ').flatMap((op) => {
         const [, key, kind, value] = /^(\w+)([=:])(\d+|-)$/.exec(op)!

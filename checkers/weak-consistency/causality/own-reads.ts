@@ -9,7 +9,7 @@
  * your writes.
  */
 import { NONE } from '../../core/history/history.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { PROCESS, WR } from '../../shared/relations.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import { MAX_FINDINGS, type SessionSearchResult, type SessionViolation } from './finding.ts'
@@ -22,7 +22,7 @@ import { isWrite, type RegisterSessions } from './sessions.ts'
  */
 export const findNonMonotonicReads = (
   sessions: RegisterSessions,
-  meter: Meter,
+  meter: ResourceMeter,
 ): SessionSearchResult => {
   const found = new ViolationsByKey()
   const { size, session, source, transactions } = sessions
@@ -61,7 +61,7 @@ export const findNonMonotonicReads = (
  */
 export const findReadYourWritesViolations = (
   sessions: RegisterSessions,
-  meter: Meter,
+  meter: ResourceMeter,
 ): SessionSearchResult => {
   const found = new ViolationsByKey()
   const { size, session, source, transactions } = sessions

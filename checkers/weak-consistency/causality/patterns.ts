@@ -16,7 +16,7 @@
  * `CausalPast` computes the conflicts in O(n · sessions). A conflict that contradicts co is one of the two WriteCO patterns.
  */
 import { NONE } from '../../core/history/history.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { IMPLIED, WR } from '../../shared/relations.ts'
 import { CausalPast } from './causal-past.ts'
 import { MAX_FINDINGS, type SessionSearchResult, type SessionViolation } from './finding.ts'
@@ -35,11 +35,11 @@ import { type RegisterSessions, THIN_AIR } from './sessions.ts'
 /**
  * Finds violations of causal consistency. It also returns the write orderings that the reads imply (`conflicts`), which are
  * complete if there are no violations. O(n · sessions)
- * @throws OutOfLimits
+ * @throws LimitExceededError
  */
 export const checkCausality = (
   sessions: RegisterSessions,
-  meter: Meter,
+  meter: ResourceMeter,
 ): SessionSearchResult & { readonly conflicts: OrderConstraints } => {
   const held = meter.bytes
   const thinAir = findThinAirReads(sessions)
@@ -86,11 +86,11 @@ export const checkCausality = (
 /**
  * Finds violations of causal convergence. O(n · sessions)
  * @param shown the maximum number of cycles to describe
- * @throws OutOfLimits
+ * @throws LimitExceededError
  */
 export const checkConvergence = (
   sessions: RegisterSessions,
-  meter: Meter,
+  meter: ResourceMeter,
   shown = MAX_FINDINGS,
 ): SessionSearchResult => {
   const { findings, total, conflicts } = checkCausality(sessions, meter)
@@ -102,7 +102,7 @@ export const checkConvergence = (
   return {
     findings: found.cycles.map((steps) => ({
       type: 'cyclic-cf',
-      ops: listEndpoints(withReasons(sessions, steps, conflicts, [0])),
+      ops: listEndpoints(withEdgeJustifications(sessions, steps, conflicts, [0])),
       steps,
     })),
     total: found.total,
@@ -160,7 +160,7 @@ export const findShortestProofPath = (
  * Extends a proof with the justification of each implied edge: the path by which the reader had seen the earlier write.
  * @param roundStarts the number of constraints at the start of each round; a constraint may depend only on earlier rounds
  */
-export const withReasons = (
+export const withEdgeJustifications = (
   sessions: RegisterSessions,
   steps: readonly ProofEdge[],
   pairs: OrderConstraints,

@@ -17,7 +17,7 @@
 import { NONE } from '../../core/history/history.ts'
 import { findShortCycles } from '../../shared/cycles.ts'
 import { buildDigraph, type EdgeList } from '../../shared/graph.ts'
-import { type Meter, searchKeepingViolations } from '../../shared/limits.ts'
+import { type ResourceMeter, searchKeepingViolations } from '../../shared/limits.ts'
 import { IMPLIED, PROCESS, WR } from '../../shared/relations.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import {
@@ -43,11 +43,11 @@ type Guarantee = 'monotonic-writes' | 'writes-follow-reads'
 /**
  * Creates the search for one guarantee. The search first checks causal convergence, which is faster and implies both
  * guarantees.
- * @throws OutOfLimits
+ * @throws LimitExceededError
  */
 export const checkSessionGuarantee =
   (type: Guarantee) =>
-  (sessions: RegisterSessions, meter: Meter): SessionSearchResult => {
+  (sessions: RegisterSessions, meter: ResourceMeter): SessionSearchResult => {
     const convergence = checkConvergence(sessions, meter, 0)
     if (convergence.total === 0) return convergence
     let found = findThinAirReads(sessions)

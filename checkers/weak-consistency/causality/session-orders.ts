@@ -14,7 +14,7 @@
  * Each round costs O(n · sessions), and a few rounds usually suffice.
  */
 import { NONE } from '../../core/history/history.ts'
-import { type Meter, searchKeepingViolations } from '../../shared/limits.ts'
+import { type ResourceMeter, searchKeepingViolations } from '../../shared/limits.ts'
 import { bucketSort } from '../../shared/sorting.ts'
 import { CausalPast } from './causal-past.ts'
 import { MAX_FINDINGS, type SessionSearchResult, type SessionViolation } from './finding.ts'
@@ -25,7 +25,7 @@ import {
   findShortestProofPath,
   findThinAirReads,
   listEndpoints,
-  withReasons,
+  withEdgeJustifications,
 } from './patterns.ts'
 import { addOrderPairs, causalGraph, findCycles, INITIAL } from './session-history.ts'
 import { isWrite, type RegisterSessions } from './sessions.ts'
@@ -33,18 +33,21 @@ import { isWrite, type RegisterSessions } from './sessions.ts'
 /** The maximum number of rounds spent looking for a single order that serves all sessions. */
 const MAX_FAST_PATH_ROUNDS = 8
 
-/** Finds violations of causal memory. @throws OutOfLimits */
+/** Finds violations of causal memory. @throws LimitExceededError */
 export const checkCausalMemory = (
   sessions: RegisterSessions,
-  meter: Meter,
+  meter: ResourceMeter,
 ): SessionSearchResult => {
   const { findings, total } = checkCausality(sessions, meter)
   if (total > 0) return { findings, total }
   return checkEachSession(sessions, () => sessions, 'cyclic-hb', 'write-hb-init-read', meter)
 }
 
-/** Finds violations of PRAM. @throws OutOfLimits */
-export const checkPram = (sessions: RegisterSessions, meter: Meter): SessionSearchResult => {
+/** Finds violations of PRAM. @throws LimitExceededError */
+export const checkPram = (
+  sessions: RegisterSessions,
+  meter: ResourceMeter,
+): SessionSearchResult => {
   const thinAir = findThinAirReads(sessions)
   if (thinAir.total > 0) return thinAir
   return checkEachSession(sessions, makeSessionViews(sessions), 'pram', 'pram', meter)
@@ -80,7 +83,7 @@ const checkEachSession = (
   seenBy: (session: number) => RegisterSessions,
   cyclic: SessionViolation['type'],
   initial: SessionViolation['type'],
-  meter: Meter,
+  meter: ResourceMeter,
 ): SessionSearchResult => {
   const findings: SessionViolation[] = []
   // Fast path: look for one order that explains the reads of all sessions at once. Every sequentially consistent history has
@@ -113,7 +116,7 @@ const checkEachSession = (
           : findShortestProofPath(own, pairs, by!, read)
       findings.push({
         type: read === undefined ? cyclic : initial,
-        ops: listEndpoints(withReasons(own, steps, pairs, begun)),
+        ops: listEndpoints(withEdgeJustifications(own, steps, pairs, begun)),
         steps,
         ...(read === undefined ? {} : { read, by: by! }),
       })
@@ -144,7 +147,7 @@ const addConstraintsToFixedPoint = (
   observer: number | undefined,
   rounds: number,
   writes: LastWrites,
-  meter: Meter,
+  meter: ResourceMeter,
 ): 'explained' | 'undecided' | Unexplained => {
   const held = meter.bytes
   const pairs = new OrderConstraints()

@@ -253,7 +253,7 @@ const markEffective = ({ size, end }: RegisterColumns, sources: Int32Array): Uin
  * Extends `ops` with reads that prove that its indeterminate operations took effect. The result is sorted and has no
  * duplicates.
  */
-export const withWitnesses = (sessions: RegisterSessions, ops: readonly number[]): number[] => {
+export const withWitnessReads = (sessions: RegisterSessions, ops: readonly number[]): number[] => {
   const all = new Set(ops)
   const isSeen = (op: number): boolean =>
     ops.some((other) => sessions.source[other] === op && !isIndeterminate(sessions, other))

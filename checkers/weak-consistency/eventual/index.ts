@@ -30,7 +30,7 @@ import {
   type UnknownReason,
 } from '../../shared/define-checker.ts'
 import { abbreviateList } from '../../shared/format.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { roundToThousandths } from '../../shared/quantiles.ts'
 import {
   explainMissingQuiescence,
@@ -116,7 +116,7 @@ class ReplicaComparison {
     private readonly cells: CellHistory,
     private readonly nodes: readonly string[],
     private readonly findings: EventualAnomalies,
-    private readonly meter: Meter,
+    private readonly meter: ResourceMeter,
   ) {}
 
   visit(key: number, replicas: readonly ReplicaReads[] | undefined): void {

@@ -4,7 +4,7 @@
  */
 import { type History, NONE } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { NEVER } from '../../shared/part.ts'
 import type { CompletedRead, ReplicaReads } from '../../shared/quiescence.ts'
 import { type RegisterColumns, toRegisterColumns } from '../../shared/registers/registers.ts'
@@ -23,7 +23,7 @@ export class RegisterCells extends CellHistory {
   /** Used if `order` is `session`: the versions that a process saw and then overwrote, and that therefore cannot be final. */
   private readonly replaced: ReadonlyMap<number, Replacement>
 
-  constructor(history: History, quiescentFrom: number, order: UpdateOrder, meter: Meter) {
+  constructor(history: History, quiescentFrom: number, order: UpdateOrder, meter: ResourceMeter) {
     const all = toRegisterColumns(history, settings)
     const { start, end, key, observed, installed, versions } = all
     super(history, order, versions.keys, versions.size, Array(versions.keys).keys())
@@ -139,7 +139,10 @@ interface Replacement {
 }
 
 /** Finds the versions that a process read or wrote and then overwrote with an acknowledged write. O(n). */
-const findReplaced = (all: RegisterColumns, meter: Meter): ReadonlyMap<number, Replacement> => {
+const findReplaced = (
+  all: RegisterColumns,
+  meter: ResourceMeter,
+): ReadonlyMap<number, Replacement> => {
   const { key, process, end, observed, installed, versions } = all
   const replaced = new Map<number, Replacement>()
   /** For each process and key: its next acknowledged write. The scan runs backwards. */

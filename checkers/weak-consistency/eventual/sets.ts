@@ -9,7 +9,7 @@
 import { FAIL, type History, NONE, OK } from '../../core/history/history.ts'
 import { show } from '../../core/model.ts'
 import { toElements } from '../../shared/format.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { NEVER } from '../../shared/part.ts'
 import type { CompletedRead, ReplicaReads } from '../../shared/quiescence.ts'
 import type { VersionTable } from '../../shared/registers/versions.ts'
@@ -33,9 +33,9 @@ export class SetCells extends CellHistory {
   private replicas: readonly ReplicaReads[] = []
   /** The size of the set that the selected replicas agree on. */
   private agreed = 0
-  private readonly meter: Meter
+  private readonly meter: ResourceMeter
 
-  constructor(history: History, quiescentFrom: number, order: UpdateOrder, meter: Meter) {
+  constructor(history: History, quiescentFrom: number, order: UpdateOrder, meter: ResourceMeter) {
     const { elements, updates, reads } = readSetHistory(history, ['add', 'remove'], meter)
     const { size } = elements
     const cells = Array.from({ length: size }, (_, cell) => cell)

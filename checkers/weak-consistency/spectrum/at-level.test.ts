@@ -1,16 +1,16 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
-import { lines } from '../../testing/histories.ts'
+import { parseHistoryLines } from '../../testing/histories.ts'
 import { propertyRuns } from '../../testing/runs.ts'
 import { weakHistories } from '../../testing/weak-histories.ts'
 import { boundedStaleness } from '../bounded-staleness/index.ts'
-import { atLevel } from './at-level.ts'
+import { withLevelFallback } from './at-level.ts'
 import { levels } from './levels.ts'
 
 const judge = (name: string, ...text: readonly string[]) => {
   const { plugin } = levels.find((level) => level.name === name)!
-  return atLevel(name, plugin.check)(lines(...text), unlimited)
+  return withLevelFallback(name, plugin.check)(parseHistoryLines(...text), unlimited)
 }
 
 describe('a level that is undecided because of repeated values', () => {
@@ -20,8 +20,8 @@ describe('a level that is undecided because of repeated values', () => {
       expect(judge(name, ...twice, '0 invoke read', '0 ok read 2').valid).toBe(true)
   })
   test('is valid if the history is linearizable, even for bounded staleness, which has no place in the hierarchy', () => {
-    const checker = atLevel('bounded-staleness', boundedStaleness({}))
-    const history = lines(...twice, '0 invoke read', '0 ok read 2')
+    const checker = withLevelFallback('bounded-staleness', boundedStaleness({}))
+    const history = parseHistoryLines(...twice, '0 invoke read', '0 ok read 2')
     expect(checker(history, unlimited).valid).toBe(true)
   })
   test('is violated if a weaker level is violated', () => {
@@ -39,7 +39,7 @@ test('with repeated values, the verdicts respect the implications between levels
       const verdicts = new Map(
         levels.map(({ name, plugin }) => [
           name,
-          atLevel(name, plugin.check)(history, unlimited).valid,
+          withLevelFallback(name, plugin.check)(history, unlimited).valid,
         ]),
       )
       for (const { name, implies } of levels)

@@ -6,13 +6,13 @@ import type { Checker, Limits, Verdict } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import type { Model } from '../../core/model.ts'
 import casRegister from '../../models/cas-register.ts'
-import { limitPolls } from '../../strong-consistency/sequential/decide-sequential.ts'
+import { withStepLimit } from '../../strong-consistency/sequential/decide-sequential.ts'
 import { type ConsistencyLevel, levels, listStrongerLevels, listWeakerLevels } from './levels.ts'
 
 /** Limits the time spent on each fallback level, counted in polls of the limits. This is about ten seconds. */
 const MAX_POLLS = 1000
 
-export const atLevel = (
+export const withLevelFallback = (
   name: string,
   check: Checker,
   model: Model = casRegister as Model,
@@ -35,7 +35,9 @@ const inferFromOtherLevels = (
 ): Verdict | undefined => {
   const judge = ({ plugin }: ConsistencyLevel): Verdict | undefined => {
     const checker = plugin.against(model)
-    return typeof checker === 'string' ? undefined : checker(history, limitPolls(limits, MAX_POLLS))
+    return typeof checker === 'string'
+      ? undefined
+      : checker(history, withStepLimit(limits, MAX_POLLS))
   }
   const level = levels.find((one) => one.name === name)
   const weakerOnes = level === undefined ? [] : listWeakerLevels(level)

@@ -10,7 +10,7 @@ import type { Model } from '../../core/model.ts'
 import { type Rule, withRules } from '../../core/rule.ts'
 import casRegister from '../../models/cas-register.ts'
 import { objectRules } from '../../rules/registers.ts'
-import { successes } from '../../rules/situations.ts'
+import { successfulOperations } from '../../rules/situations.ts'
 import { makeVerdict } from '../../shared/define-checker.ts'
 import { type ConsistencyLevel, levels, listStrongerLevels, listWeakerLevels } from './levels.ts'
 
@@ -25,7 +25,7 @@ const rule: Rule = {
   ...objectRules.linearizable,
   broken: (_, { strongest, weakestBroken }) =>
     `keeps ${strongest === 'none' ? 'no consistency level' : strongest} and breaks ${weakestBroken}`,
-  situation: successes,
+  situation: successfulOperations,
 }
 
 const makeSpectrumChecker = (model: Model): Checker =>

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import queue from '../../models/queue.ts'
-import { lines } from '../../testing/histories.ts'
+import { parseHistoryLines } from '../../testing/histories.ts'
 import { propertyRuns, testSeed } from '../../testing/runs.ts'
 import { generateStoreHistory, type StoreKind } from '../../testing/stores.ts'
 import { uniqueWriteHistories } from '../../testing/unique.ts'
@@ -62,7 +62,7 @@ describe('the spectrum', () => {
 
   test('shows a proof for each of the weakest violated levels', () => {
     const verdict = spectrum.check(
-      lines(
+      parseHistoryLines(
         '0 invoke write@x 1',
         '0 ok write@x 1',
         '0 invoke read@x',
@@ -88,7 +88,7 @@ describe('the spectrum', () => {
 
   test('does not infer monotonic reads from causal consistency', () => {
     const verdict = spectrum.check(
-      lines(
+      parseHistoryLines(
         '0 invoke write@x 1',
         '0 ok write@x 1',
         '1 invoke write@x 2',

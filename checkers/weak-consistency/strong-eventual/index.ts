@@ -24,7 +24,7 @@ import { canonical } from '../../core/model.ts'
 import { type Rule, withRules } from '../../core/rule.ts'
 import { crdtRules } from '../../rules/collections.ts'
 import { definePerKeyChecker, makeVerdict } from '../../shared/define-checker.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import {
   explainMissingQuiescence,
   findFinalReads,
@@ -102,7 +102,7 @@ export const strongEventualChecker: Checker = createStrongEventualChecker({})
 /** Finds reads whose state differs from the first read with the same updates. Returns [first read, differing read] pairs. */
 const findDivergences = (
   { snapshots }: ReplicaHistory,
-  meter: Meter,
+  meter: ResourceMeter,
   asText: (state: unknown) => string,
 ): readonly (readonly [ReplicaSnapshot, ReplicaSnapshot])[] => {
   const first = new Map<string, { readonly read: ReplicaSnapshot; readonly state: string }>()
@@ -120,7 +120,7 @@ const findDivergences = (
 
 const findWrongStates = (
   replicas: ReplicaHistory,
-  meter: Meter,
+  meter: ResourceMeter,
   crdt: CrdtDefinition | undefined,
 ): { readonly wrong: readonly ReplicaSnapshot[]; readonly judged: number } => {
   if (crdt === undefined) return { wrong: [], judged: 0 }
@@ -138,7 +138,7 @@ const findWrongStates = (
 /** Finds acknowledged updates that a replica's final reads lack. Returns [update, read] pairs. */
 const findUndelivered = (
   replicas: ReplicaHistory,
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly (readonly [update: number, read: ReplicaSnapshot])[] => {
   const { history, snapshots } = replicas
   const rest = findQuiescence(history)

@@ -11,7 +11,7 @@
  */
 import { INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { canonical } from '../../core/model.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import type { CrdtDefinition } from './crdts.ts'
 import type { ReplicaHistory, ReplicaSnapshot } from './replicas.ts'
 import { findDataLossTimes, type TimestampOrder } from './timestamps.ts'
@@ -38,7 +38,7 @@ interface Update {
 /** Linear in the history, if few updates of a slot are concurrent. */
 export const findWrongObservations = (
   replicas: ReplicaHistory,
-  meter: Meter,
+  meter: ResourceMeter,
   crdt: CrdtDefinition | undefined,
   order: TimestampOrder,
 ): readonly WrongObservation[] => {
@@ -57,7 +57,7 @@ export const findWrongObservations = (
 
 const readUpdates = (
   replicas: ReplicaHistory,
-  meter: Meter,
+  meter: ResourceMeter,
   replacing: string,
 ): ReadonlyMap<number, Update> => {
   const { history } = replicas
@@ -98,7 +98,7 @@ const indexReplacements = (updates: ReadonlyMap<number, Update>) => {
 
 const compareWithReplicas = (
   replicas: ReplicaHistory,
-  meter: Meter,
+  meter: ResourceMeter,
   updates: ReadonlyMap<number, Update>,
   order: TimestampOrder,
 ): readonly WrongObservation[] => {

@@ -1,8 +1,13 @@
 /** Extracts updates and replica snapshots from a history, and assigns each update ID a number. */
 
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
-import { canonical, NotInModel, type Primitive, primitive } from '../../core/model.ts'
-import type { Meter } from '../../shared/limits.ts'
+import {
+  canonical,
+  type Primitive,
+  primitive,
+  UnsupportedOperationError,
+} from '../../core/model.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import type { CompletedRead } from '../../shared/quiescence.ts'
 import type { CrdtDefinition, CrdtUpdate } from './crdts.ts'
 
@@ -29,7 +34,7 @@ export class ReplicaHistory {
 
   constructor(
     readonly history: History,
-    private readonly meter: Meter,
+    private readonly meter: ResourceMeter,
     private readonly crdt: CrdtDefinition | undefined,
   ) {
     const { type, process, f, partner } = history.columns
@@ -131,17 +136,17 @@ export class ReplicaHistory {
     if (completion !== NONE && type[completion] === FAIL) return
     const name = this.history.fs[f[position]!]!
     if (this.crdt !== undefined && !Object.hasOwn(this.crdt.updates, name))
-      throw new NotInModel(
+      throw new UnsupportedOperationError(
         `operation ${index[position]}: f ${JSON.stringify(name)}: expected read, ` +
           Object.keys(this.crdt.updates).join(', '),
       )
     const given = value.at(position)
     const id = typeof given === 'object' && given !== null ? (given as { id?: unknown }).id : given
     if (id === undefined || id === null)
-      throw new NotInModel(`operation ${index[position]}: ${name} without an id`)
+      throw new UnsupportedOperationError(`operation ${index[position]}: ${name} without an id`)
     const number = this.intern(id)
     if (this.starts[number] !== NONE)
-      throw new NotInModel(
+      throw new UnsupportedOperationError(
         `operation ${index[position]}: the id ${canonical(id)} is that of operation ` +
           `${index[this.starts[number]!]} as well`,
       )
@@ -154,7 +159,7 @@ export class ReplicaHistory {
     const value = asObject(this.history.columns.value.at(end))
     const { updates, state } = value
     if (!Object.hasOwn(value, 'state') || typeof updates !== 'object' || updates === null)
-      throw new NotInModel(
+      throw new UnsupportedOperationError(
         `the read ${this.history.columns.index[start]} completed without {"updates", "state"}`,
       )
     const ids = Array.isArray(updates) ? this.internAll(updates) : undefined

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Anomaly, unlimited, type Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
-import { lines } from '../../testing/histories.ts'
+import { parseHistoryLines } from '../../testing/histories.ts'
 import { expectMinimalProofs } from '../../testing/minimal-proofs.ts'
 import { crdtHistories, toCanonicalState } from '../../testing/replicas.ts'
 import { propertyRuns } from '../../testing/runs.ts'
@@ -31,26 +31,28 @@ describe('without a data type', () => {
   test('reads that list the same updates, in any order, and show the same state are valid', () => {
     const text = ['0 invoke add 1', '0 ok add 1', '1 invoke add 2', '1 ok add 2']
     const reads = [...read(0, [1, 2], { a: 1, b: 2 }), ...read(1, [2, 1], { b: 2, a: 1 })]
-    expect(strongEventualChecker(lines(...text, ...reads), unlimited).valid).toBe(true)
+    expect(strongEventualChecker(parseHistoryLines(...text, ...reads), unlimited).valid).toBe(true)
   })
 
   // This is "strong convergence" in Shapiro et al., SSS 2011, definition 2.3.
   test('reads of the same updates that show different states have diverged', () => {
     const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [1], 'b')]
-    expect(anomaliesIn(strongEventualChecker(lines(...text), unlimited))).toMatchObject([
-      {
-        type: 'divergence',
-        ops: [2, 4],
-        summary:
-          '1 read of the same updates as an earlier one shows another state: with {1}, process 0, reading at ' +
-          'event 3, read "a", and process 1, reading at event 5, read "b"',
-      },
-    ])
+    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))).toMatchObject(
+      [
+        {
+          type: 'divergence',
+          ops: [2, 4],
+          summary:
+            '1 read of the same updates as an earlier one shows another state: with {1}, process 0, reading at ' +
+            'event 3, read "a", and process 1, reading at event 5, read "b"',
+        },
+      ],
+    )
   })
 
   test('divergence is also found when reads list their updates as version vectors', () => {
     const text = [...read(0, { n1: 2, n2: 1 }, 'a'), ...read(1, { n2: 1, n1: 2 }, 'b')]
-    expect(anomaliesIn(strongEventualChecker(lines(...text), unlimited))[0]?.type).toBe(
+    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))[0]?.type).toBe(
       'divergence',
     )
   })
@@ -59,19 +61,22 @@ describe('without a data type', () => {
     const failed = ['0 invoke add 1', '0 fail add 1']
     for (const text of [[], failed])
       expect(
-        anomaliesIn(strongEventualChecker(lines(...text, ...read(1, [1], 0)), unlimited)),
+        anomaliesIn(
+          strongEventualChecker(parseHistoryLines(...text, ...read(1, [1], 0)), unlimited),
+        ),
       ).toMatchObject([{ type: 'phantom', ops: [text.length] }])
   })
 
   test('an acknowledged update that is missing from the final read of a replica is undelivered', () => {
     const text = ['0 invoke add 1', '0 ok add 1', ...read(0, [1], 'a'), ...read(1, [], 'b')]
-    expect(anomaliesIn(strongEventualChecker(lines(...text), unlimited))).toMatchObject([
-      { type: 'undelivered', ops: [0, 4] },
-    ])
+    expect(anomaliesIn(strongEventualChecker(parseHistoryLines(...text), unlimited))).toMatchObject(
+      [{ type: 'undelivered', ops: [0, 4] }],
+    )
   })
 
   test('malformed reads and duplicate update IDs are rejected with a reason', () => {
-    const judged = (...text: readonly string[]) => strongEventualChecker(lines(...text), unlimited)
+    const judged = (...text: readonly string[]) =>
+      strongEventualChecker(parseHistoryLines(...text), unlimited)
     expect(judged('0 invoke read', '0 ok read 1')).toMatchObject({
       reason:
         'strong-eventual cannot read this history: the read 0 completed without {"updates", "state"}',
@@ -85,7 +90,7 @@ describe('without a data type', () => {
 
 describe('with a data type', () => {
   const judge = (crdt: CrdtDefinition, ...text: readonly string[]): Verdict =>
-    createStrongEventualChecker({ crdt })(lines(...text), unlimited)
+    createStrongEventualChecker({ crdt })(parseHistoryLines(...text), unlimited)
 
   // The example is from Shapiro et al., RR-7506, §3.3.5, figure 14.
   test('an or-set keeps the add that a concurrent remove had not observed', () => {

@@ -13,7 +13,7 @@
 import { type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { isHarmfulToData } from '../../run/tolerance.ts'
 import { readEpisodes } from '../../shared/fault-events.ts'
-import type { Meter } from '../../shared/limits.ts'
+import type { ResourceMeter } from '../../shared/limits.ts'
 import { type CrdtDefinition, type CrdtUpdate, compareTimestamps } from './crdts.ts'
 import type { ReplicaHistory, ReplicaSnapshot } from './replicas.ts'
 
@@ -38,7 +38,7 @@ export interface TimestampReversal {
 /** Finds updates whose timestamps contradict causal order. Linear in the total number of update IDs that reads list. */
 export const findTimestampReversals = (
   replicas: ReplicaHistory,
-  meter: Meter,
+  meter: ResourceMeter,
   crdt: CrdtDefinition | undefined,
   order: TimestampOrder,
 ): readonly TimestampReversal[] => {
@@ -49,7 +49,7 @@ export const findTimestampReversals = (
 /** Compares each update with the updates that its client had made or read at the same node. */
 const findClientReversals = (
   replicas: ReplicaHistory,
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly TimestampReversal[] => {
   const { history } = replicas
   const { type, process, partner } = history.columns
@@ -88,7 +88,7 @@ const findClientReversals = (
 /** Compares each update with the updates that its node had acknowledged before it began. */
 const findNodeReversals = (
   replicas: ReplicaHistory,
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly TimestampReversal[] => {
   const { history } = replicas
   const { type, partner, time } = history.columns

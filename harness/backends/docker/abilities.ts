@@ -10,7 +10,7 @@ import { describeEngine, type Engine } from '../shared/engine/engine.ts'
 import { explainMissingAbility } from './advice.ts'
 import type { Agent } from './agent.ts'
 import { type CgroupController, hasController } from './cgroups.ts'
-import { tryClock } from './clocks/trial.ts'
+import { probeClockShiftSupport } from './clocks/trial.ts'
 import { locateDataMount, makeJail } from './disks/jail.ts'
 import { createFileSystem, mountOptions } from './disks/storage.ts'
 import { buildProgramCommand } from './programs.ts'
@@ -83,7 +83,7 @@ const trafficTrials = {
 } satisfies Partial<Record<Ability, Trial>>
 
 /** Tests whether a simulated power failure drops unsynced writes. Returns true, or the reason why it does not work. */
-export const tryVolume = async (agent: Agent): Promise<true | string> => {
+export const probePowerLossSupport = async (agent: Agent): Promise<true | string> => {
   const jail = '/tmp/schism-trial'
   const clean = `umount ${locateDataMount(jail)}; rm -f ${jail}.img`
   try {
@@ -140,9 +140,9 @@ const trials: Partial<Readonly<Record<Ability, Trial>>> = {
   freezer: alwaysAvailable,
   cpu: tryController('cpu'),
   memory: tryController('memory'),
-  clock: ({ agent }) => tryClock(agent),
+  clock: ({ agent }) => probeClockShiftSupport(agent),
   files: ({ agent }) => tryJail(agent),
-  volume: ({ agent }) => tryVolume(agent),
+  volume: ({ agent }) => probePowerLossSupport(agent),
   'disk-rate': tryController('io'),
   versions: async ({ system }) =>
     system === undefined || system.upgrades !== undefined
@@ -159,7 +159,7 @@ export const essentialAbilities: readonly Ability[] = ['partition', 'processes',
 export const testableAbilities = Object.keys(trials) as readonly Ability[]
 
 /** Returns true, or the reason why the ability is missing. */
-export const tryAbility = (ability: Ability, context: TrialContext): Promise<true | string> =>
+export const probeAbility = (ability: Ability, context: TrialContext): Promise<true | string> =>
   trials[ability]?.(context) ?? Promise.resolve('only --backend lockstep has it')
 
 /**
@@ -176,7 +176,7 @@ export const requireAbilities = async (
     for (const ability of abilities) faultByAbility.set(ability, fault)
   await Promise.all(
     [...faultByAbility].map(async ([ability, fault]) => {
-      const answer = await tryAbility(ability, context)
+      const answer = await probeAbility(ability, context)
       if (answer === true) return
       const reason = explainMissingAbility(ability, answer, await describeEngine(context.engine))
       throw new EnvironmentError(`fault ${fault} is not available here (${ability}): ${reason}`)

@@ -1,8 +1,8 @@
 /** Gives a user's own code the addresses, ports and logs of containers, and runs commands in them. */
 
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { EnvironmentError } from '../../base/errors.ts'
-import { oneAtATime } from '../../base/promises.ts'
+import { createSerialQueue } from '../../base/promises.ts'
 import type { Member } from '../../plugin/members.ts'
 import { type ClusterRequest, type ContainerAccess, findNode } from '../cluster.ts'
 import type { Engine } from '../shared/engine/engine.ts'
@@ -28,7 +28,7 @@ export const createContainerAccess = (parts: AccessParts): ContainerAccess => {
   const { hosts, nodes, members } = parts
   const { system, needs: prepared = {} } = parts.request ?? {}
   const tried = new Set(Object.values(prepared).flat())
-  const inTurn = oneAtATime()
+  const inTurn = createSerialQueue()
   const describe = async ({ name, engine, addresses, networkPid }: DockerNode) => {
     const member = members.find((one) => one.name === name)
     const { service } = member ?? system?.helpers?.find((one) => one.name === name) ?? {}
@@ -36,7 +36,7 @@ export const createContainerAccess = (parts: AccessParts): ContainerAccess => {
     return {
       name,
       role: member?.role ?? 'helper',
-      ...defined({ service }),
+      ...omitUndefined({ service }),
       isHelper: member === undefined,
       host: addresses.ipv4,
       ports: networkPid > 0 ? await listPorts(agent, networkPid) : [],

@@ -8,7 +8,7 @@ import { AssertionLog } from '../shared/assertions/log.ts'
 import { EMPTY_SDK_FILE, SdkRecords } from '../shared/assertions/sdk-records.ts'
 import { callEngine } from '../shared/engine/engine.ts'
 import { inspectNode } from './containers.ts'
-import { type DockerNode, putTexts } from './node.ts'
+import { copyTextFiles, type DockerNode } from './node.ts'
 
 export class ContainerAssertions {
   private readonly log = new AssertionLog()
@@ -40,7 +40,7 @@ export class ContainerAssertions {
     await Promise.all(
       [...this.withFile].map(({ engine, container, name }) =>
         callEngine(`write into ${name}`, () =>
-          putTexts(engine.getContainer(container), [{ ...EMPTY_SDK_FILE, to: this.file }]),
+          copyTextFiles(engine.getContainer(container), [{ ...EMPTY_SDK_FILE, to: this.file }]),
         ),
       ),
     )

@@ -1,7 +1,7 @@
 import type { ContainerInspectInfo } from 'dockerode'
 import { expect, test } from 'vitest'
 import { loadPlugIns } from '../../base/catalog.ts'
-import { findObstacle, type PlannedFault } from './attached-limits.ts'
+import { type PlannedFault, whyCannotInject } from './attached-limits.ts'
 
 const faults = await loadPlugIns('faults')
 
@@ -22,7 +22,7 @@ const container = (name: string, HostConfig: object = {}, networks = ['bridge'])
 
 const listRefused = (other: ReturnType<typeof container>, active: readonly string[] = []) =>
   [...faults.keys()].filter((name) =>
-    findObstacle(planned(name), active.map(planned), [container('app'), other]),
+    whyCannotInject(planned(name), active.map(planned), [container('app'), other]),
   )
 
 const never = listRefused(container('db'))

@@ -21,7 +21,7 @@ const START_CLUSTER_ADVICE = 'start the containers with startCluster instead'
  * Returns the reason why a fault cannot be injected into these containers, or undefined if it can.
  * @param active the faults that are injected and not yet healed
  */
-export const findObstacle = (
+export const whyCannotInject = (
   fault: PlannedFault,
   active: readonly PlannedFault[],
   containers: readonly InspectedContainer[],

@@ -8,7 +8,7 @@
 
 import { milliseconds, monotonicMs, realClock, sleep } from '../../base/clock.ts'
 import { UsageError } from '../../base/errors.ts'
-import { oneAtATime, succeeds } from '../../base/promises.ts'
+import { createSerialQueue, succeeds } from '../../base/promises.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
 import {
@@ -24,13 +24,13 @@ import { createRunLabels } from '../shared/engine/labels.ts'
 import { createContainerAccess, execInNode } from './access.ts'
 import { type Agent, startAgent } from './agent.ts'
 import {
-  findObstacle,
   type InspectedContainer,
   listNetworks,
   type PlannedFault,
+  whyCannotInject,
 } from './attached-limits.ts'
 import { createNodeClocks } from './clocks/clocks.ts'
-import { EngineContact } from './contact.ts'
+import { EngineConnectionMonitor } from './contact.ts'
 import { describeAgentStorage } from './disks/storage.ts'
 import { removeLeftovers, removeRun } from './docker.ts'
 import { ExitWatcher } from './exits.ts'
@@ -118,7 +118,7 @@ class Attached implements AttachedCluster {
   /** The fault capabilities hold references to this array and its entries, so `refresh` updates both in place. */
   private readonly nodes: DockerNode[]
   private readonly exits = new ExitWatcher()
-  private readonly inTurn = oneAtATime()
+  private readonly inTurn = createSerialQueue()
   private links: ReturnType<typeof createNetworkFaults>
   private limits: ReturnType<typeof createNodeFaults>
   /** For each node, the exposed ports on which it has ever listened. A restarted node is ready once all are open again. */
@@ -138,7 +138,7 @@ class Attached implements AttachedCluster {
   }
 
   findObstacle(fault: PlannedFault, active: readonly PlannedFault[]): string | undefined {
-    return this.describeRemoval() ?? findObstacle(fault, active, this.containers)
+    return this.describeRemoval() ?? whyCannotInject(fault, active, this.containers)
   }
 
   listAddresses(): readonly string[] {
@@ -181,7 +181,7 @@ class Attached implements AttachedCluster {
   private describe(): RunningCluster {
     const { engine, agent, nodes, exits, tunnel } = this
     const attached = this
-    const contact = new EngineContact([{ engine, agent }], tunnel)
+    const contact = new EngineConnectionMonitor([{ engine, agent }], tunnel)
     const processes = closeForwardsOnStop(
       createNodeProcesses(engine, agent, nodes, exits),
       nodes,

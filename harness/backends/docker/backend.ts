@@ -8,7 +8,7 @@ import {
 } from '../../plugin/capabilities/abilities.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'
 import { realEnvironment } from '../cluster.ts'
-import { refuseFaults, refuseTarget } from '../needs.ts'
+import { describeUnsupportedTarget, whyFaultsUnsupported } from '../needs.ts'
 
 /** Only a tracer can stop a node at a system call or at an instruction. */
 const ABILITIES = (Object.keys(abilities) as Ability[]).filter(
@@ -43,8 +43,8 @@ export const dockerBackend: Backend = {
   listAbilities: () => ABILITIES,
   refuse: (demand) =>
     demand.target.source
-      ? refuseFaults(demand, ABILITIES, 'log lines')
-      : refuseTarget(demand.target),
+      ? whyFaultsUnsupported(demand, ABILITIES, 'log lines')
+      : describeUnsupportedTarget(demand.target),
   probe,
   examine: async (context) => (await import('./examine.ts')).examineEngine(context),
   open: async (_run, _target, { reuse }) => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { showsController } from './cgroups.ts'
-import { parseCpuUse, parseReadings } from './resources.ts'
+import { parseCgroupStats, parseCpuUse } from './resources.ts'
 
 it('cgroup v1 and v2 values are parsed by file and key', () => {
   const text = [
@@ -12,7 +12,7 @@ it('cgroup v1 and v2 values are parsed by file and key', () => {
     'unified memory.events oom_kill 1',
     '',
   ].join('\n')
-  expect([...parseReadings(text)]).toEqual([
+  expect([...parseCgroupStats(text)]).toEqual([
     ['cpu.cfs_quota_us', 5000],
     ['cpu.stat nr_throttled', 3],
     ['memory.stat total_inactive_file', 4096],
@@ -28,7 +28,7 @@ it.each([
   ['unified cpu.max max 100000\nunified cpu.stat nr_throttled 3', undefined],
 ])('the CPU limit is read from %j', (text, cores) => {
   const limit = cores === undefined ? {} : { limitCores: cores }
-  expect(parseCpuUse(parseReadings(text))).toEqual({ throttled: 3, ...limit })
+  expect(parseCpuUse(parseCgroupStats(text))).toEqual({ throttled: 3, ...limit })
 })
 
 it.each([

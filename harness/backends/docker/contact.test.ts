@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import type { Outage } from '../cluster.ts'
-import { EngineContact } from './contact.ts'
+import { EngineConnectionMonitor } from './contact.ts'
 import type { OpenTunnel } from './tunnel/tunnel.ts'
 
 afterEach(() => vi.useRealTimers())
@@ -12,7 +12,7 @@ const listOutages = async (roundTripMs: number, pauseMs = 0): Promise<Outage[]> 
   })
   const ping = () => new Promise((answer) => setTimeout(answer, roundTripMs))
   const tunnel = { ping, gone: new AbortController().signal } as unknown as OpenTunnel
-  const contact = new EngineContact([], tunnel)
+  const contact = new EngineConnectionMonitor([], tunnel)
   const outages: Outage[] = []
   contact.watch((outage) => outages.push(outage))
   await vi.advanceTimersByTimeAsync(10_000)

@@ -6,7 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { monotonicMs, realClock, withDeadline } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import { succeeds } from '../../base/promises.ts'
-import type { ContactMonitor, Outage } from '../cluster.ts'
+import type { ConnectionMonitor, Outage } from '../cluster.ts'
 import { type Engine, engineAddress } from '../shared/engine/engine.ts'
 import type { Agent } from './agent.ts'
 import type { OpenTunnel } from './tunnel/tunnel.ts'
@@ -26,7 +26,7 @@ interface Host {
   readonly agent: Agent
 }
 
-export class EngineContact implements ContactMonitor {
+export class EngineConnectionMonitor implements ConnectionMonitor {
   private readonly loss = new AbortController()
   private readonly listeners = new Set<(outage: Outage) => void>()
   private readonly heartbeat: NodeJS.Timeout | undefined

@@ -26,7 +26,7 @@ import { requireAbilities } from './abilities.ts'
 import { type Agent, startAgent } from './agent.ts'
 import { SLOW_ROUND_TRIP_MS } from './contact.ts'
 import { chooseStorage, describeAgentStorage } from './disks/storage.ts'
-import { refuseTakenSubnets } from './engine-host.ts'
+import { requireFreeSubnets } from './engine-host.ts'
 import { containerName, type DockerNode } from './node.ts'
 import { startNodes } from './nodes.ts'
 import { createRunNetwork } from './planned-subnet.ts'
@@ -58,7 +58,7 @@ export const dockerCluster = {
     request.signal.throwIfAborted()
     try {
       for (const one of [engine, ...others.map((other) => other.engine)])
-        await refuseTakenSubnets(one, images.agent.name, members, request)
+        await requireFreeSubnets(one, images.agent.name, members, request)
       return await startContainers(engine, info, images, request, others)
     } catch (error) {
       await removeRun(engine, request.runId).catch((second) => {

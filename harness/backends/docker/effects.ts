@@ -273,7 +273,7 @@ const diskChecks: Partial<Record<Ability, Check>> = {
 }
 
 /** The checks of a group run one after the other. The groups do not disturb each other. */
-export const checkGroups: readonly Partial<Record<Ability, Check>>[] = [
+export const abilityCheckGroups: readonly Partial<Record<Ability, Check>>[] = [
   linkChecks,
   processChecks,
   diskChecks,

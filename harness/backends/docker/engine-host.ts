@@ -22,7 +22,7 @@ const printFiles = [
  * Checks the system's subnets against the routes of the engine's host, which a short-lived container reads.
  * @throws UsageError if a subnet would capture traffic of that host
  */
-export const refuseTakenSubnets = async (
+export const requireFreeSubnets = async (
   engine: Engine,
   image: string,
   members: readonly Member[],

@@ -8,7 +8,12 @@ import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { ClusterRequest, RunningCluster, SupportCheck } from '../cluster.ts'
 import { testableAbilities } from './abilities.ts'
 import { dockerCluster } from './docker.ts'
-import { checkGroups, measureRoundTripMs, type ProbeCluster, probeSystem } from './effects.ts'
+import {
+  abilityCheckGroups,
+  measureRoundTripMs,
+  type ProbeCluster,
+  probeSystem,
+} from './effects.ts'
 import { describeMissingAbility } from './support.ts'
 
 const READY_MS = 30_000
@@ -41,7 +46,7 @@ const tryCluster = async (
   possible: readonly Ability[],
   { progress, signal }: Pick<ClusterRequest, 'progress' | 'signal'>,
 ) => {
-  const checked = possible.filter((ability) => checkGroups.some((group) => ability in group))
+  const checked = possible.filter((ability) => abilityCheckGroups.some((group) => ability in group))
   const cluster = await dockerCluster.up({
     runId: `doctor-${randomBytes(4).toString('hex')}`,
     // Images are named after the system, so this reuses the agent's image.
@@ -87,7 +92,7 @@ const findFailures = async (
 ): Promise<readonly SupportCheck[]> => {
   const failures: SupportCheck[] = []
   await Promise.all(
-    checkGroups.map(async (group) => {
+    abilityCheckGroups.map(async (group) => {
       for (const ability of Object.keys(group) as Ability[])
         if (abilities.includes(ability))
           await group[ability]!(cluster as ProbeCluster).catch((error: unknown) => {

@@ -2,9 +2,9 @@
 import { setMaxListeners } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Exit } from '../../../checkers/shared/fault-events.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { monotonicMs, wallTime } from '../../base/clock.ts'
-import type { NodeWatch } from '../cluster.ts'
+import type { ExitSubscription } from '../cluster.ts'
 import { readErrorCode } from '../shared/engine/connection/advice.ts'
 import { quoteLoggedError } from '../shared/logged-error.ts'
 import { inspectNode } from './containers.ts'
@@ -44,7 +44,7 @@ export class ExitWatcher {
   private watch: { observe(exit: Exit): void; readonly stopped: AbortSignal } | undefined
 
   /** Watches the nodes that run now, and all that start later. */
-  begin(nodes: readonly DockerNode[], observe: (exit: Exit) => void): NodeWatch {
+  begin(nodes: readonly DockerNode[], observe: (exit: Exit) => void): ExitSubscription {
     const stopped = new AbortController()
     // Remove the listener limit, because dockerode adds abort listeners for every node.
     setMaxListeners(0, stopped.signal)
@@ -150,7 +150,7 @@ const describeExit = async (execution: Execution, exitCode: number): Promise<Exi
     kind: 'exit',
     node: node.name,
     exitCode,
-    ...defined({ signal, isSupervised: node.isSupervised }),
+    ...omitUndefined({ signal, isSupervised: node.isSupervised }),
     ...(isKilled ? { killedBy: killer } : {}),
     ...quoteLoggedError(output),
     // Measured last, because the checker subtracts it from the time at which the exit is recorded.

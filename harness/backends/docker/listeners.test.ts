@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Agent } from './agent.ts'
-import { explainRefusal, listListeners } from './listeners.ts'
+import { explainRefusedConnection, listListeners } from './listeners.ts'
 
 test.each([
   [[], undefined],
@@ -11,5 +11,5 @@ test.each([
 ])('with the sockets %j, a refusal on port 3000 means: %s', async (addresses, why) => {
   const lines = ['127.0.0.11:41234', ...addresses].map((one) => `LISTEN 0 511 ${one} *:*\n`)
   const agent = { runIn: async () => lines.join('') } as unknown as Agent
-  expect(explainRefusal(await listListeners(agent, 1), 3000)).toBe(why)
+  expect(explainRefusedConnection(await listListeners(agent, 1), 3000)).toBe(why)
 })

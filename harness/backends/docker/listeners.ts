@@ -26,7 +26,7 @@ export const listListeners = async (
 }
 
 /** Returns why nobody accepts connections on this port, or undefined if the node listens nowhere yet, or does listen there. */
-export const explainRefusal = (
+export const explainRefusedConnection = (
   listeners: readonly Listener[],
   port: number,
 ): string | undefined => {

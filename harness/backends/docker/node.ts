@@ -324,11 +324,11 @@ const putFiles = async (
     to,
     text: typeof text === 'string' ? text : await text(),
   }))
-  await putTexts(container, await Promise.all(texts))
+  await copyTextFiles(container, await Promise.all(texts))
 }
 
 /** Copies text files into a container. The archive has no folder entries, which would overwrite the modes of existing folders. */
-export const putTexts = async (
+export const copyTextFiles = async (
   container: Container,
   texts: readonly OwnedText[],
 ): Promise<void> => {

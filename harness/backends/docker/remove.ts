@@ -14,8 +14,8 @@ import { debianReleases } from '../../plugin/container.ts'
 import type { CleanOptions } from '../backend.ts'
 import type { CleanReport } from '../cluster.ts'
 import { findImageId } from '../shared/engine/base-image.ts'
-import { NoEngine } from '../shared/engine/connection/endpoint.ts'
-import { nameBaseImage } from '../shared/engine/dockerfile.ts'
+import { NoEngineError } from '../shared/engine/connection/endpoint.ts'
+import { baseImageName } from '../shared/engine/dockerfile.ts'
 import { callEngine, type Engine, engineAddress } from '../shared/engine/engine.ts'
 import { type Labels, labelKeys, readControllerLabel } from '../shared/engine/labels.ts'
 import { runCommand } from './channel.ts'
@@ -76,7 +76,7 @@ export const removeOnAllHosts = async (
   const others = await Promise.allSettled(
     openOtherEngines().map(({ address, engine }) =>
       removeUntilNone(engine, select, 'not networks').catch((error: unknown) => {
-        if (error instanceof NoEngine) throw error
+        if (error instanceof NoEngineError) throw error
         const reason = messageOf(error).replace(engineAddress(), address)
         throw new EnvironmentError(`SCHISM_ENGINES: ${reason}`)
       }),
@@ -171,7 +171,7 @@ export const removeLabelled = async (
  */
 export const removeOldImages = async (engine: Engine): Promise<readonly string[]> => {
   const baseIds = await Promise.all(
-    debianReleases.map((release) => findImageId(engine, nameBaseImage(release))),
+    debianReleases.map((release) => findImageId(engine, baseImageName(release))),
   )
   const found = await callEngine('list images', () =>
     engine.listImages({ filters: JSON.stringify({ label: [labelKeys.image] }) }),

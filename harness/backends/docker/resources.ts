@@ -41,7 +41,7 @@ export const createNodeResources = (
   const readings = async (name: string, wanted: readonly string[]) => {
     const pid = await readNodePid(find(name))
     if (pid <= 0) return undefined
-    const read = parseReadings(await agent.readGroups(pid, wanted))
+    const read = parseCgroupStats(await agent.readGroups(pid, wanted))
     return read.size === 0 ? undefined : read
   }
 
@@ -125,7 +125,7 @@ const watchOomKills = (engine: Engine, agent: Agent) => {
 type Readings = ReadonlyMap<string, number>
 
 /** Parses lines `CONTROLLER FILE LINE`. For example, `cpu cpu.stat nr_throttled 3` gives `cpu.stat nr_throttled` → 3. */
-export const parseReadings = (text: string): Readings =>
+export const parseCgroupStats = (text: string): Readings =>
   new Map(
     text.split('\n').flatMap((line) => {
       const [, name, value] = /^\S+ (.+) (-?\d+)$/.exec(line) ?? []

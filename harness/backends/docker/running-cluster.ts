@@ -16,14 +16,14 @@ import { createContainerAccess, execInNode } from './access.ts'
 import type { Agent } from './agent.ts'
 import { ContainerAssertions } from './assertions.ts'
 import { createNodeClocks } from './clocks/clocks.ts'
-import { EngineContact } from './contact.ts'
+import { EngineConnectionMonitor } from './contact.ts'
 import { inspectNode } from './containers.ts'
 import { createNodeDisks } from './disks/disks.ts'
 import { syncVolumes } from './disks/storage.ts'
 import { ExitWatcher } from './exits.ts'
 import { createNodeLogs } from './follow.ts'
 import { joinClocks, joinDisks, joinProcesses, joinResources } from './join-hosts.ts'
-import { explainRefusal, listListeners } from './listeners.ts'
+import { explainRefusedConnection, listListeners } from './listeners.ts'
 import { readOutput, saveLogs } from './logs.ts'
 import { createNodeNetwork } from './network.ts'
 import { containerName, type DockerNode, writeFiles } from './node.ts'
@@ -80,7 +80,7 @@ const describeStart = ({ request: { systemName, progress }, nodes, hosts }: Clus
     const { engine, networkPid } = findNode(nodes, name)
     const { agent } = hosts.find((host) => host.engine === engine)!
     // A node that has just ended has no sockets to list.
-    return explainRefusal(await listListeners(agent, networkPid).catch(() => []), port)
+    return explainRefusedConnection(await listListeners(agent, networkPid).catch(() => []), port)
   },
 })
 
@@ -109,7 +109,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
   const clocks = createClocks(parts, nodes, () => running)
   let synced: Promise<unknown> | undefined
   let begun: Date | undefined
-  const contact = new EngineContact(hosts, tunnel)
+  const contact = new EngineConnectionMonitor(hosts, tunnel)
   const askedNodes = new ContactedNodeTracker()
   const waiting = { ...describeStart(parts), nodes, helpers, askedNodes }
   const running: RunningCluster = {
@@ -202,7 +202,7 @@ const createTeardown = (
   { hosts, peers, request, markAsKept, remove, tunnel }: ClusterParts,
   nodes: readonly DockerNode[],
   clocks: readonly { readonly capability: { close(): void } }[],
-  contact: EngineContact,
+  contact: EngineConnectionMonitor,
 ): Pick<RunningCluster, 'keep' | 'down'> => {
   const disconnect = (): void => {
     contact.close()

@@ -4,7 +4,7 @@
  */
 import { milliseconds, realClock, sleep } from '../../base/clock.ts'
 import { EnvironmentError } from '../../base/errors.ts'
-import { oneAtATime } from '../../base/promises.ts'
+import { createSerialQueue } from '../../base/promises.ts'
 import type { NodeProcess } from '../../plugin/capabilities/processes.ts'
 
 export interface ProcessSignaller {
@@ -20,7 +20,7 @@ const BETWEEN_ROUNDS_MS = 10
 export class SignalFreezer {
   /** Paused node → pid → whether to continue that process when the node resumes. */
   private readonly frozen = new Map<string, Map<number, boolean>>()
-  private readonly inTurn = oneAtATime()
+  private readonly inTurn = createSerialQueue()
 
   constructor(private readonly kernel: ProcessSignaller) {}
 

@@ -17,7 +17,7 @@ import {
 } from '../shared/engine/engine.ts'
 import { ensureDebianImage, findAgentImage } from '../shared/engine/images.ts'
 import { createRunLabels } from '../shared/engine/labels.ts'
-import { essentialAbilities, testableAbilities, tryAbility } from './abilities.ts'
+import { essentialAbilities, probeAbility, testableAbilities } from './abilities.ts'
 import { explainMissingAbility } from './advice.ts'
 import { type Agent, startAgent } from './agent.ts'
 import { describeAgentStorage, type Storage } from './disks/storage.ts'
@@ -104,7 +104,7 @@ const tryAbilities = async (
     const context = { agent }
     return await Promise.all(
       testableAbilities.map(async (ability): Promise<SupportCheck> => {
-        const answer = await tryAbility(ability, context)
+        const answer = await probeAbility(ability, context)
         if (answer === true) return { name: ability, state: 'ok', says: abilities[ability] }
         return describeMissingAbility(ability, explainMissingAbility(ability, answer, info))
       }),

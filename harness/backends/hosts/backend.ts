@@ -3,7 +3,7 @@ import { backendTraits } from '../../../results/backends.ts'
 import { cleanTempFolders } from '../../base/temp-folder.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'
 import { realEnvironment } from '../cluster.ts'
-import { refuseFaults, refuseTarget } from '../needs.ts'
+import { describeUnsupportedTarget, whyFaultsUnsupported } from '../needs.ts'
 import { connectToHosts } from './cluster.ts'
 
 export const hostsBackend: Backend = {
@@ -15,7 +15,9 @@ export const hostsBackend: Backend = {
   hunt: { budgetMs: 10 * MINUTE_MS, shrinkMs: 5 * MINUTE_MS, timeLimitS: 20 },
   listAbilities: () => [],
   refuse: (demand) =>
-    demand.target.hosts ? refuseFaults(demand, [], 'nothing') : refuseTarget(demand.target),
+    demand.target.hosts
+      ? whyFaultsUnsupported(demand, [], 'nothing')
+      : describeUnsupportedTarget(demand.target),
   probe: async () => [],
   open: async (_run, { hosts }) =>
     realEnvironment({ up: async (request) => connectToHosts(request, hosts!) }),

@@ -4,7 +4,7 @@ import { EnvironmentError } from '../../base/errors.ts'
 import { cleanTempFolders } from '../../base/temp-folder.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'
 import type { Environment } from '../cluster.ts'
-import { listLockstepAbilities, refuseLockstep } from './support.ts'
+import { listLockstepAbilities, whyLockstepUnsupported } from './support.ts'
 
 const probe: Backend['probe'] = async ({ hasServers }) => {
   const { whyNoLockstep, whyNoLockstepServers } = await import('./environment.ts')
@@ -34,7 +34,7 @@ export const lockstepBackend: Backend = {
   // Each operation stops a server about a hundred times, so a busy cluster is slower than real time.
   defaults: ({ program }) => (program ? {} : { rate: 50 }),
   listAbilities: listLockstepAbilities,
-  refuse: refuseLockstep,
+  refuse: whyLockstepUnsupported,
   probe,
   examine: async () => [await (await import('./environment.ts')).checkLockstep()],
   open: async (run, { source, program }, { controls, memory, advise }) => {

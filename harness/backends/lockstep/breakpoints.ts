@@ -5,7 +5,7 @@ import type {
   Breakpoints,
 } from '../../plugin/capabilities/breakpoints.ts'
 import type { Random } from '../../plugin/random.ts'
-import { findSurvivors, readSettledChanges } from './crash-states.ts'
+import { formatKeptChanges, readSettledChanges } from './crash-states.ts'
 import type { LockstepDisks } from './disks.ts'
 import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
 
@@ -47,7 +47,7 @@ export const createLockstepBreakpoints = (
           nth,
           seed: random.int(0, 2 ** 31 - 1),
           caller: findNodeIndex(nodes, caller ?? name),
-          keeps: findSurvivors(keeps, name),
+          keeps: formatKeptChanges(keeps, name),
         })
         active.set(name, action)
       }

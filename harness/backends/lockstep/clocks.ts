@@ -5,7 +5,7 @@ import { EnvironmentError } from '../../base/errors.ts'
 import type { ClockReading, Clocks, Skew } from '../../plugin/capabilities/clocks.ts'
 import { type ActiveSkew, sumSkewsMs } from '../shared/simulated/skews.ts'
 import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
-import { refuseClockScope } from './support.ts'
+import { whyClockScopeUnsupported } from './support.ts'
 
 const NO_SKEW = {
   jump: { kind: 'jump', ms: 0 },
@@ -44,7 +44,7 @@ export const createLockstepClocks = (
 
   return {
     set: async (names, skew, scope = {}) => {
-      const refusal = refuseClockScope(scope)
+      const refusal = whyClockScopeUnsupported(scope)
       if (refusal !== undefined) throw new EnvironmentError(`virtual time ${refusal}`)
       clear(skew.kind)
       // The supervisor counts the periods of a strobe from the start of the run.

@@ -4,7 +4,7 @@ import type { UnsyncedChange } from '../../plugin/recording.ts'
 import type { SupervisedNodes } from './nodes.ts'
 
 /** Returns a node's list for the supervisor. An empty one lets the seed decide. */
-export const findSurvivors = (keeps: CrashState | undefined, node: string): string =>
+export const formatKeptChanges = (keeps: CrashState | undefined, node: string): string =>
   keeps === undefined ? '' : (new Map(Object.entries(keeps)).get(node) ?? 'none')
 
 const readLines = (lines: Buffer) =>
@@ -30,7 +30,7 @@ const readUnsyncedChanges = (lines: Buffer): readonly UnsyncedChange[] =>
   }))
 
 /** Passes the events of the disks that `record_disk` names on to `record`. */
-export const listenToDisks = (
+export const forwardDiskEvents = (
   { supervisor, names }: SupervisedNodes,
   record: NonNullable<SupervisedNodes['record']>,
 ): void => {

@@ -4,15 +4,16 @@ import { join } from 'node:path'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
 import { EnvironmentError, NotReady } from '../../base/errors.ts'
 import type { RunningCluster } from '../cluster.ts'
-import type { Difference } from './supervisor.ts'
+import type { KernelDifference } from './supervisor.ts'
 
 /** The file among a run's logs that lists all differences. */
 export const DIFFERENCES_LOG = 'differences.txt'
 
-const describe = ({ node, cause, text }: Difference): string => `${node} met ${cause}: ${text}`
+const describe = ({ node, cause, text }: KernelDifference): string =>
+  `${node} met ${cause}: ${text}`
 
-export class Differences {
-  private readonly all: Difference[] = []
+export class KernelDifferenceLog {
+  private readonly all: KernelDifference[] = []
   /** How many the nodes had met when the cluster was ready. Undefined before. */
   private countAtStart: number | undefined
   private observe: ((observation: Observation) => void) | undefined
@@ -27,7 +28,7 @@ export class Differences {
   ) {}
 
   /** A restarted node meets the same differences again, and they count once. */
-  add(difference: Difference): void {
+  add(difference: KernelDifference): void {
     const { node, kind, cause } = difference
     if (this.all.some((one) => one.node === node && one.kind === kind && one.cause === cause))
       return
@@ -65,11 +66,11 @@ export class Differences {
     }
   }
 
-  private mayHarm({ kind, node }: Difference): boolean {
+  private mayHarm({ kind, node }: KernelDifference): boolean {
     return kind === 'REFUSED' || (kind === 'FORBIDDEN' && this.hasRights(node))
   }
 
-  private report(difference: Difference): void {
+  private report(difference: KernelDifference): void {
     if (!this.mayHarm(difference)) return
     const { node, text } = difference
     // Node and MariaDB ask for io_uring at each start, and do without. Otherwise no crash of theirs could be a violation.

@@ -3,7 +3,7 @@ import { getSystemErrorName } from 'node:util'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { CrashState, DiskAnswer, Disks, PowerLoss } from '../../plugin/capabilities/disks.ts'
 import type { Random } from '../../plugin/random.ts'
-import { findSurvivors, listenToDisks, readSettledChanges } from './crash-states.ts'
+import { formatKeptChanges, forwardDiskEvents, readSettledChanges } from './crash-states.ts'
 import { DISK_RULES, findNodeIndex, type SupervisedNodes } from './nodes.ts'
 
 const PROBE_BYTES = 4096
@@ -55,7 +55,7 @@ export class LockstepDisks implements Disks {
   /** In a recorded or captured run, the supervisor reports on the disks from now on. */
   startRecording(): void {
     const { supervisor, names, record, capture } = this.nodes
-    if (record !== undefined) listenToDisks(this.nodes, record)
+    if (record !== undefined) forwardDiskEvents(this.nodes, record)
     for (const name of names.filter((one) => !this.refusals.has(one))) {
       if (record !== undefined) supervisor.send('record_disk', { node: this.find(name) })
       capture?.addDisk(this.find(name))
@@ -93,7 +93,7 @@ export class LockstepDisks implements Disks {
 
   loseUnsynced(names: readonly string[], keeps?: CrashState): Promise<readonly PowerLoss[]> {
     this.requireDisks(names)
-    return Promise.all(names.map((name) => this.cutPower(name, findSurvivors(keeps, name))))
+    return Promise.all(names.map((name) => this.cutPower(name, formatKeptChanges(keeps, name))))
   }
 
   async fail(names: readonly string[]): Promise<void> {

@@ -5,7 +5,7 @@ import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import { whyNotLinuxOnX64 } from '../../base/platform.ts'
 import type {
   ClusterRequest,
-  ContactMonitor,
+  ConnectionMonitor,
   Environment,
   RunningCluster,
   SupportCheck,
@@ -14,8 +14,8 @@ import type { RunControls } from '../controls.ts'
 import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
 import { Capture } from './capture/capture.ts'
-import { CodeWatch } from './code/watch.ts'
-import { Differences } from './differences.ts'
+import { ExecutedCodeTracker } from './code/watch.ts'
+import { KernelDifferenceLog } from './differences.ts'
 import type { Journal } from './journal.ts'
 import type { DiskRules } from './nodes.ts'
 import { Supervisor } from './supervisor.ts'
@@ -42,13 +42,13 @@ export interface Lockstep {
   readonly supervisor: Supervisor
   readonly diskRules: DiskRules
   /** Its `lost` aborts after `giveUp`. */
-  readonly contact: ContactMonitor
+  readonly contact: ConnectionMonitor
   /** Undefined unless the run is recorded. */
   readonly record: RunControls['record']
   /** Undefined unless the run is captured. The cluster must call `attach`. */
   readonly capture: Capture | undefined
   /** The cluster must call `watch` before any process tree starts. */
-  readonly code: CodeWatch
+  readonly code: ExecutedCodeTracker
   /** Ends the run without a verdict. @param reason a sentence about what the supervisor cannot run */
   giveUp(reason: string): void
   /** The listener gets a new seed when the run branches. The cluster should draw its delays from that seed from then on. */
@@ -85,7 +85,7 @@ export const lockstepEnvironment = async (
       }),
     up: async (request) => {
       const { traceFile, branch, stop, record } = controls
-      const differences = new Differences(hasRights, advise)
+      const differences = new KernelDifferenceLog(hasRights, advise)
       const options = {
         executable,
         seed,
@@ -100,7 +100,7 @@ export const lockstepEnvironment = async (
       const onBranch = (listener: (seed: number) => void): void =>
         void (branch && clock.at(branch.atNs, () => listener(branch.seed)))
       onBranch((other) => supervisor.reseed(other))
-      const code = new CodeWatch(supervisor, clock, controls)
+      const code = new ExecutedCodeTracker(supervisor, clock, controls)
       const capture = controls.isCaptured ? new Capture(supervisor) : undefined
       const watchers = { record, capture, code }
       const lockstep = { clock, supervisor, diskRules, contact, ...watchers, giveUp, onBranch }

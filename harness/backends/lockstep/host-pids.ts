@@ -1,13 +1,13 @@
 /** Translates the process IDs of a supervisor's namespace to those of this host. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { catchMessages } from '../../base/errors.ts'
+import { collectErrorMessages } from '../../base/errors.ts'
 
 /** Maps the ID that the supervisor knows each process by to its ID on this host. @param supervisor the ID on this host */
 export const mapHostPids = (supervisor: number): ReadonlyMap<number, number> => {
   const processes = new Map<number, { parent: number; ids: readonly number[] }>()
   // Errors are ignored: the process has ended.
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name)))
-    catchMessages(() => {
+    collectErrorMessages(() => {
       const status = readFileSync(`/proc/${pid}/status`, 'utf8')
       const ids = /^NSpid:\t(.*)$/m.exec(status)![1]!.split('\t').map(Number)
       processes.set(Number(pid), { parent: Number(/^PPid:\t(\d+)/m.exec(status)![1]), ids })

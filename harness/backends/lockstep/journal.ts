@@ -8,9 +8,9 @@
  * Example: two runs lose different requests, 0.6 s and 0.7 s into the test. The second one gets the cluster's start and the
  * first 0.6 s from the tree, and executes only the rest.
  */
-import type { Kept } from '../memory.ts'
-import { findSnapshotBudget, type SavingSupervisor } from './saving-supervisor.ts'
-import { Start, Step } from './steps.ts'
+import type { BackendCacheEntry } from '../memory.ts'
+import { findSnapshotBudget, type SnapshottingSupervisor } from './saving-supervisor.ts'
+import { InitialStep, Step } from './steps.ts'
 
 /** How much the runs of a journal have shared. */
 export interface SharingCounts {
@@ -31,7 +31,7 @@ const MAX_REMEMBERED_BYTES = 2 ** 26
 /** Runs that differ before their cluster is ready need a supervisor each. */
 const MAX_SUPERVISORS = 4
 
-export class Journal implements Kept {
+export class Journal implements BackendCacheEntry {
   readonly counts: SharingCounts = {
     snapshots: 0,
     requested: 0,
@@ -43,15 +43,15 @@ export class Journal implements Kept {
   hasMisled = false
   private readonly starts = new Step()
   /** Those that no run uses, the most recent last. */
-  private readonly idle: SavingSupervisor[] = []
+  private readonly idle: SnapshottingSupervisor[] = []
   private runs = 0
   private bytes = 0
 
   /** @param name tells supervisors apart that would answer differently */
-  beginRun(name: string): { readonly start: Start; readonly run: number } {
-    const start = this.starts.next.get(name)?.[0] ?? this.starts.add(name, new Start())
+  beginRun(name: string): { readonly start: InitialStep; readonly run: number } {
+    const start = this.starts.next.get(name)?.[0] ?? this.starts.add(name, new InitialStep())
     start.lastRun = ++this.runs
-    return { start: start as Start, run: this.runs }
+    return { start: start as InitialStep, run: this.runs }
   }
 
   noteBytes(step: Step, bytes: number): void {
@@ -64,14 +64,16 @@ export class Journal implements Kept {
   }
 
   /** Takes the supervisor with the highest rank, unless all ranks are negative. */
-  takeSupervisor(rank: (supervisor: SavingSupervisor) => number): SavingSupervisor | undefined {
+  takeSupervisor(
+    rank: (supervisor: SnapshottingSupervisor) => number,
+  ): SnapshottingSupervisor | undefined {
     const ranks = this.idle.map(rank)
     const best = Math.max(0, ...ranks)
     return ranks.includes(best) ? this.idle.splice(ranks.indexOf(best), 1)[0] : undefined
   }
 
   /** Keeps the supervisor of a run that has ended, if it has snapshots. Frees what has not been used for longest. */
-  async endRun(supervisor: SavingSupervisor | undefined): Promise<void> {
+  async endRun(supervisor: SnapshottingSupervisor | undefined): Promise<void> {
     if (supervisor?.isIdle && supervisor.hasSnapshots) this.idle.push(supervisor)
     else await supervisor?.close()
     const { idle } = this

@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join } from 'node:path'
-import { catchMessages } from '../../base/errors.ts'
+import { collectErrorMessages } from '../../base/errors.ts'
 
 const SOURCE_FILE = /\.(py|rb|[cm]?[jt]s|go|java|class|clj|exs?|erl|pl|php|lua|sh)$/
 /** Variables that tell a runtime where its libraries are, or how to run. */
@@ -53,7 +53,7 @@ const listSources = (roots: readonly string[], limit: number): readonly string[]
   const files: string[] = []
   // The loop also visits the folders that it adds. A folder that cannot be read has no sources.
   for (const folder of folders)
-    catchMessages(() => {
+    collectErrorMessages(() => {
       for (const entry of readdirSync(folder, { withFileTypes: true })) {
         const path = join(folder, entry.name)
         const isNew = !SKIPPED_FOLDERS.test(entry.name) && !folders.includes(path)

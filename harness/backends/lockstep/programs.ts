@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { StringDecoder } from 'node:string_decoder'
 import type { Clock } from '../../base/clock.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
-import type { ClusterRequest, ContactMonitor, Environment, RunningCluster } from '../cluster.ts'
+import type { ClusterRequest, ConnectionMonitor, Environment, RunningCluster } from '../cluster.ts'
 import type { ProgramHost, ProgramListener, ProgramProcess } from '../shared/maelstrom/host.ts'
 import { explainMissingCommand } from '../shared/maelstrom/interpreter.ts'
 import { createProgramCluster, type ProgramRun } from '../shared/maelstrom/processes.ts'
@@ -83,7 +83,7 @@ const createCluster = (
 
 class LockstepHost implements ProgramHost {
   readonly clock: Clock
-  readonly contact: ContactMonitor
+  readonly contact: ConnectionMonitor
   readonly facts: ProgramHost['facts']
   readonly sandboxHint =
     'on virtual time, a program has no network, a private /tmp, few environment variables and no relative paths out of its project; ' +

@@ -8,7 +8,7 @@ import {
   type Fields,
   type Message,
   MessageReader,
-  QUESTIONS,
+  QUERIES,
 } from './protocol.ts'
 
 const formatFields = (fields: Fields): string =>
@@ -28,7 +28,7 @@ test('schism and the supervisor list the same messages, with the same fields in 
     .filter((line) => line !== '')
   const rows = [
     ...formatRows('COMMAND', COMMANDS),
-    ...formatRows('QUESTION', QUESTIONS),
+    ...formatRows('QUESTION', QUERIES),
     ...formatRows('EVENT', EVENTS),
   ]
   expect(rows.toSorted()).toEqual(rowsInC.toSorted())

@@ -96,7 +96,7 @@ export const COMMANDS = {
 } as const satisfies Record<string, Fields>
 
 /** The arguments of each question, and its answer. */
-export const QUESTIONS = {
+export const QUERIES = {
   list_processes: [TREE, { firstPid: 'integer', isPaused: 'flag', lines: 'text' }],
   list_place_tables: [NODE, { ids: 'bytes' }],
   read_pauses: [NODE, { probes: 'integer', count: 'integer', log: 'bytes' }],
@@ -157,16 +157,16 @@ export const EVENTS = {
 } as const satisfies Record<string, Fields>
 
 export type Command = keyof typeof COMMANDS
-export type Question = keyof typeof QUESTIONS
+export type SupervisorQuery = keyof typeof QUERIES
 export type Event = keyof typeof EVENTS
 export type CommandArguments<C extends Command> = Values<(typeof COMMANDS)[C]>
-export type QuestionArguments<Q extends Question> = Values<(typeof QUESTIONS)[Q][0]>
-export type Answer<Q extends Question> = Values<(typeof QUESTIONS)[Q][1]>
+export type QueryArguments<Q extends SupervisorQuery> = Values<(typeof QUERIES)[Q][0]>
+export type QueryReply<Q extends SupervisorQuery> = Values<(typeof QUERIES)[Q][1]>
 export type EventFields<E extends Event> = Values<(typeof EVENTS)[E]>
 
 /** An event or an answer, with the time at which the supervisor sent it. */
 export interface Message {
-  readonly name: Event | Question
+  readonly name: Event | SupervisorQuery
   readonly time: number
   readonly values: Values<Fields>
 }
@@ -175,23 +175,26 @@ export interface Message {
 const listFields = (simple: Record<string, Fields>, side: 0 | 1) =>
   new Map([
     ...Object.entries(simple).map(([name, fields]) => [name, Object.entries(fields)] as const),
-    ...Object.entries(QUESTIONS).map(
+    ...Object.entries(QUERIES).map(
       ([name, sides]) => [name, Object.entries<Fields[string]>(sides[side])] as const,
     ),
   ])
 const SENT_FIELDS = listFields(COMMANDS, 0)
 const RECEIVED_FIELDS = listFields(EVENTS, 1)
-const QUESTION_NAMES: ReadonlySet<string> = new Set(Object.keys(QUESTIONS))
+const QUESTION_NAMES: ReadonlySet<string> = new Set(Object.keys(QUERIES))
 const NEWLINE = 10
 
-export const isQuestion = (name: string): name is Question => QUESTION_NAMES.has(name)
+export const isSupervisorQuery = (name: string): name is SupervisorQuery => QUESTION_NAMES.has(name)
 
 const toBytes = (value: string | readonly string[] | Buffer): Buffer => {
   if (Buffer.isBuffer(value)) return value
   return Buffer.from(typeof value === 'string' ? value : value.map((text) => `${text}\0`).join(''))
 }
 
-export const encodeMessage = (name: Command | Question, values: Values<Fields>): Buffer[] => {
+export const encodeMessage = (
+  name: Command | SupervisorQuery,
+  values: Values<Fields>,
+): Buffer[] => {
   const contents: Buffer[] = []
   let line: string = name
   for (const [field] of SENT_FIELDS.get(name)!) {

@@ -11,7 +11,7 @@ const MAX_BYTES = 2 ** 31
 export const findSnapshotBudget = (): number =>
   Math.min(MAX_BYTES, totalmem() / availableParallelism() / 4)
 
-export class SavingSupervisor extends SupervisorProcess {
+export class SnapshottingSupervisor extends SupervisorProcess {
   /** The memory that its snapshots take. */
   bytes = 0
   /** The IDs of the snapshots, the most recently used last. */

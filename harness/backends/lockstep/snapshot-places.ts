@@ -17,7 +17,7 @@ const RETRIES = 8
 const isCalm = ({ batch, isRefused }: Step): boolean =>
   batch !== undefined && batch.done.nextWake > batch.done.time && !isRefused
 
-export class SnapshotPlaces {
+export class SnapshotPolicy {
   private readonly last: number
   private first: readonly number[]
   /** The system calls that were repeated since the last snapshot on the path, in this run and in earlier ones. */

@@ -12,7 +12,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { milliseconds } from '../../base/clock.ts'
 import { ensureSupervisor } from './build.ts'
 import { Journal } from './journal.ts'
-import { SavingSupervisor } from './saving-supervisor.ts'
+import { SnapshottingSupervisor } from './saving-supervisor.ts'
 import { Step } from './steps.ts'
 import type { Supervisor } from './supervisor.ts'
 import { caseSources, ensureCases } from './testing/cases.ts'
@@ -133,7 +133,7 @@ test('a run goes on if a snapshot that it has asked for ends the supervisor', as
 })
 
 test('a state that takes too much memory is refused', async () => {
-  const supervisor = new SavingSupervisor(await ensureSupervisor(), ['1', '1000'], '')
+  const supervisor = new SnapshottingSupervisor(await ensureSupervisor(), ['1', '1000'], '')
   onTestFinished(() => supervisor.close())
   expect(await supervisor.save(new Step(), 0)).toBe('the run takes more than 0 MB')
   expect(await supervisor.save(new Step())).toBeUndefined()

@@ -2,7 +2,7 @@
 import type { Reply } from './supervisor-process.ts'
 
 /** The end of a `run`. */
-export interface Done {
+export interface RunStepResult {
   readonly time: number
   readonly nextWake: number
   readonly steps: number
@@ -14,7 +14,7 @@ export class Step {
   /** By the commands before the `run`, or by the name of the use. The batches under one key differ in their limit. */
   readonly next = new Map<string, Step[]>()
   /** Undefined for a use of files. */
-  batch?: { readonly limit: number; readonly done: Done; readonly reply: Reply }
+  batch?: { readonly limit: number; readonly done: RunStepResult; readonly reply: Reply }
   /** What a use of files has read, once that is known. */
   read?: { readonly value: unknown }
   /** The commands that lead a supervisor past the dead ends so far (`supervisor/spin.c`). */
@@ -44,7 +44,7 @@ export class Step {
 }
 
 /** The state of a new supervisor. There is one for each seed. */
-export class Start extends Step {
+export class InitialStep extends Step {
   /** How often a restored supervisor has failed, or has not repeated a run. */
   failures = 0
   /** Whether even a new supervisor has not repeated a run. */

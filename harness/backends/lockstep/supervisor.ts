@@ -5,20 +5,20 @@
 import { constants, totalmem } from 'node:os'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { StoppedNode } from '../controls.ts'
-import type { Companion, Scheduler } from '../shared/simulated/scheduler.ts'
+import type { ClockedProcess, Scheduler } from '../shared/simulated/scheduler.ts'
 import { mapHostPids } from './host-pids.ts'
 import type { Journal } from './journal.ts'
 import {
-  type Answer,
   type Command,
   type CommandArguments,
   type Event,
   type EventFields,
   encodeMessage,
-  isQuestion,
+  isSupervisorQuery,
   type Message,
-  type Question,
-  type QuestionArguments,
+  type QueryArguments,
+  type QueryReply,
+  type SupervisorQuery,
 } from './protocol.ts'
 import { Timeline } from './timeline.ts'
 
@@ -33,11 +33,11 @@ export interface SupervisorOptions {
   /** Lets the run share its beginning with the journal's earlier runs. A traced run shares nothing. */
   readonly journal?: Journal | undefined
   /** Is called at the virtual time at which a process tree meets a difference from Linux. */
-  onDifference?(difference: Difference): void
+  onDifference?(difference: KernelDifference): void
 }
 
 /** A row of `supervisor/differences.def` that a process tree has met. */
-export interface Difference {
+export interface KernelDifference {
   /** The owner of the process tree, or `clients`. */
   readonly node: string
   readonly kind: 'REFUSED' | 'FORBIDDEN' | 'OPTIONAL' | 'PRETENDED'
@@ -113,7 +113,7 @@ const nameSignal = (number: number): NodeJS.Signals | null =>
     ([, value]) => value === number,
   )?.[0] as NodeJS.Signals) ?? null
 
-export class Supervisor implements Companion {
+export class Supervisor implements ClockedProcess {
   /** Two runs with the same digest took the same steps at the same times, and printed the same bytes. */
   digest = ''
   /** How many system calls the scheduler has counted. */
@@ -238,7 +238,7 @@ export class Supervisor implements Companion {
   }
 
   /** Sends a command that has an answer. No thread runs meanwhile. */
-  ask<Q extends Question>(name: Q, values: QuestionArguments<Q>): Promise<Answer<Q>> {
+  ask<Q extends SupervisorQuery>(name: Q, values: QueryArguments<Q>): Promise<QueryReply<Q>> {
     this.enqueue(encodeMessage(name, values))
     return new Promise((resolve) => this.questions.push(resolve))
   }
@@ -324,7 +324,7 @@ export class Supervisor implements Companion {
   }
 
   private receive({ name, time, values }: Message): void {
-    if (isQuestion(name)) {
+    if (isSupervisorQuery(name)) {
       const resolve = this.questions.shift()!
       this.at(time, () => resolve(values as never))
     } else this.handlers[name]?.(values as never, time)
@@ -339,7 +339,7 @@ export class Supervisor implements Companion {
     },
     difference: ({ tree, kind, cause, text }, time) => {
       const node = this.owners.get(tree)?.name ?? 'clients'
-      const difference = { node, kind: kind as Difference['kind'], cause, text }
+      const difference = { node, kind: kind as KernelDifference['kind'], cause, text }
       this.at(time, () => this.options.onDifference?.(difference))
     },
     backlog: ({ tree, size }) => {

@@ -2,8 +2,8 @@
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import type { ClockScope } from '../../plugin/capabilities/clocks.ts'
 import type { ContainerSettings } from '../../plugin/container.ts'
-import type { Demand, Target } from '../backend.ts'
-import { refuseFaults, refuseTarget } from '../needs.ts'
+import type { RunRequirements, Target } from '../backend.ts'
+import { describeUnsupportedTarget, whyFaultsUnsupported } from '../needs.ts'
 import { processAbilities } from '../shared/maelstrom/abilities.ts'
 import { listPlaceholderSpecs } from '../shared/placeholder-specs.ts'
 
@@ -71,7 +71,7 @@ export const listLockstepAbilities = ({ program }: Pick<Target, 'program'>): rea
 ]
 
 /** Refuses a node that would behave differently without one of its settings. */
-export const refuseSettings = (
+export const whySettingsUnsupported = (
   node: string,
   { openInput, readOnly, portRedirects: [redirect] = [] }: ContainerSettings = {},
 ): string | undefined => {
@@ -82,15 +82,15 @@ export const refuseSettings = (
 }
 
 /** The supervisor knows only whole nodes, and its timers depend on the monotonic clock. */
-export const refuseClockScope = (scope: ClockScope): string | undefined =>
+export const whyClockScopeUnsupported = (scope: ClockScope): string | undefined =>
   scope.monotonic || scope.process !== undefined
     ? 'skews only the wall clock of a whole node, so a plan can have neither `monotonic` nor `process`'
     : undefined
 
-const refuseServers = ({ target, nodes }: Demand): string | undefined => {
+const refuseServers = ({ target, nodes }: RunRequirements): string | undefined => {
   const { spec, system } = target
   if (spec.userSystem === undefined)
-    return LOCKSTEP_SYSTEMS.includes(spec.system) ? undefined : refuseTarget(target)
+    return LOCKSTEP_SYSTEMS.includes(spec.system) ? undefined : describeUnsupportedTarget(target)
   const members = [...system.members(nodes ?? system.sizes.default), ...(system.helpers ?? [])]
   const network = system.network?.(members)
   if (network?.ipv6) return 'cannot give nodes IPv6 addresses'
@@ -98,7 +98,7 @@ const refuseServers = ({ target, nodes }: Demand): string | undefined => {
     return 'cannot give nodes fixed addresses'
   try {
     return [...listPlaceholderSpecs(system)]
-      .map(([name, { settings }]) => refuseSettings(name, settings))
+      .map(([name, { settings }]) => whySettingsUnsupported(name, settings))
       .find(Boolean)
   } catch {
     // The user's `spec` may throw with default options. The run calls it again, and reports the error with its place.
@@ -106,17 +106,17 @@ const refuseServers = ({ target, nodes }: Demand): string | undefined => {
   }
 }
 
-export const refuseLockstep = (demand: Demand): string | undefined => {
+export const whyLockstepUnsupported = (demand: RunRequirements): string | undefined => {
   const { target, nodes = 1, schedule } = demand
-  if (target.hosts !== undefined) return refuseTarget(target)
+  if (target.hosts !== undefined) return describeUnsupportedTarget(target)
   if (nodes > MAX_NODES) return `runs at most ${MAX_NODES} nodes`
   const sight = target.program ? 'messages' : 'log lines'
   return (
     (target.program ? undefined : refuseServers(demand)) ??
-    refuseFaults(demand, listLockstepAbilities(target), sight) ??
+    whyFaultsUnsupported(demand, listLockstepAbilities(target), sight) ??
     schedule?.episodes
       .filter(({ fault }) => target.catalog.faults.get(fault)?.needs.includes('clock'))
-      .map(({ plan }) => refuseClockScope(Object(plan)))
+      .map(({ plan }) => whyClockScopeUnsupported(Object(plan)))
       .find(Boolean)
   )
 }

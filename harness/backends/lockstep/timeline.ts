@@ -6,9 +6,9 @@
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import { Journal } from './journal.ts'
 import { type EventFields, encodeMessage } from './protocol.ts'
-import { SavingSupervisor } from './saving-supervisor.ts'
-import { SnapshotPlaces } from './snapshot-places.ts'
-import { type Done, type Start, Step } from './steps.ts'
+import { SnapshottingSupervisor } from './saving-supervisor.ts'
+import { SnapshotPolicy } from './snapshot-places.ts'
+import { type InitialStep, type RunStepResult, Step } from './steps.ts'
 import type { Reply } from './supervisor-process.ts'
 
 /** After this many, the runs of a seed do without snapshots. */
@@ -22,7 +22,7 @@ type Action = Buffer | (() => void) | undefined
 const toRequest = (commands: Buffer, limit: number): Buffer =>
   Buffer.concat([commands, ...encodeMessage('run', { limit })])
 
-const readDone = (reply: Reply): Done => {
+const readDone = (reply: Reply): RunStepResult => {
   const { time, values } = reply.at(-1)!
   return { time, ...(values as EventFields<'done'>) }
 }
@@ -40,11 +40,11 @@ class Divergence extends Error {}
 export class Timeline {
   private readonly journal: Journal
   private readonly isShared: boolean
-  private readonly start: Start
+  private readonly start: InitialStep
   private readonly run: number
   private readonly path: Step[]
   private readonly actions: Action[] = [undefined]
-  private supervisor: SavingSupervisor | undefined
+  private supervisor: SnapshottingSupervisor | undefined
   /** Whether `supervisor` is in the state of the last step. */
   private isLive = false
   private catchingUp: Promise<void> | undefined
@@ -234,7 +234,7 @@ export class Timeline {
 
   /** Returns the index of the step whose state the supervisor has then. */
   private async prepareSupervisor(): Promise<number> {
-    const findBase = (one: SavingSupervisor): number =>
+    const findBase = (one: SnapshottingSupervisor): number =>
       one.deadEnds === this.deadEnds && !this.avoidsSnapshots
         ? this.path.findLastIndex((step) => one.has(step))
         : -1
@@ -249,7 +249,7 @@ export class Timeline {
     }
     if (this.supervisor !== undefined) await this.dropSupervisor()
     this.requireOpen()
-    this.supervisor = new SavingSupervisor(this.executable, this.argv, this.deadEnds)
+    this.supervisor = new SnapshottingSupervisor(this.executable, this.argv, this.deadEnds)
     return 0
   }
 
@@ -257,7 +257,7 @@ export class Timeline {
   private async catchUp(): Promise<void> {
     const base = await this.prepareSupervisor()
     const maySave = this.isShared && !this.avoidsSnapshots && this.start.failures < MAX_FAILURES
-    const places = new SnapshotPlaces(this.path, base)
+    const places = new SnapshotPolicy(this.path, base)
     for (let index = base + 1, first = index; index < this.path.length; index++) {
       const action = this.actions[index]
       if (typeof action === 'function') action()

@@ -3,7 +3,7 @@ import { backendTraits } from '../../../results/backends.ts'
 import { hasSignals } from '../../base/platform.ts'
 import { cleanTempFolders } from '../../base/temp-folder.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'
-import { findImpossibleFault, refuseFaults, refuseTarget } from '../needs.ts'
+import { describeUnsupportedTarget, findImpossibleFault, whyFaultsUnsupported } from '../needs.ts'
 import { processAbilities } from '../shared/maelstrom/abilities.ts'
 
 /** Without signals, as on Windows, nothing can pause a process. */
@@ -18,10 +18,10 @@ export const programsBackend: Backend = {
   hunt: { budgetMs: 5 * MINUTE_MS, shrinkMs: 2 * MINUTE_MS, timeLimitS: 20 },
   listAbilities: () => ABILITIES,
   refuse: (demand) => {
-    if (demand.target.program === undefined) return refuseTarget(demand.target)
+    if (demand.target.program === undefined) return describeUnsupportedTarget(demand.target)
     const pausing = findImpossibleFault(demand, ABILITIES)
     return (
-      refuseFaults(demand, processAbilities, 'messages') ??
+      whyFaultsUnsupported(demand, processAbilities, 'messages') ??
       (pausing &&
         `cannot inject the fault ${pausing}, because Windows cannot pause a program; leave it out, or run schism in WSL`)
     )

@@ -7,7 +7,7 @@
 
 import { type Clock, milliseconds, sleep } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
-import { oneAtATime } from '../../base/promises.ts'
+import { createSerialQueue } from '../../base/promises.ts'
 import type { MemberList, Members, Membership } from '../../plugin/capabilities/membership.ts'
 import type { Messages } from '../../plugin/capabilities/messages.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
@@ -56,7 +56,7 @@ export const clusterMembership = (parts: MembershipParts): Membership => {
   const { own, spare, outside } = parts
   const changes = new Changes(parts)
   // Membership changes run one at a time, because several faults may heal concurrently.
-  const runExclusively = oneAtATime()
+  const runExclusively = createSerialQueue()
   const restoreOne = async (name: string, { members }: MemberList): Promise<void> => {
     if (members.includes(name)) {
       if (!outside.has(name)) return

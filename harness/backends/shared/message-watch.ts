@@ -8,7 +8,7 @@ import type { Message } from '../../plugin/program.ts'
  */
 const SILENCE_NS = 0.5e9
 
-export class MessageWatch implements MessageEvents {
+export class MessageEventSource implements MessageEvents {
   private listen: ((event: MessageEvent) => boolean) | undefined
   /** For each node: when its process has last sent or received each type, ns. */
   private readonly lastSeen = new Map<string, Map<string, number>>()

@@ -5,7 +5,7 @@
 import { findLoggedError } from '../../../checkers/shared/log-patterns.ts'
 import { type Clock, milliseconds, sleep } from '../../base/clock.ts'
 import { BrokenClient, messageOf, NotReady, UsageError } from '../../base/errors.ts'
-import { cleanText } from '../../base/foreign-text.ts'
+import { sanitizeText } from '../../base/foreign-text.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
 import { type RestartableNode, Restarts } from './restarts.ts'
 
@@ -174,7 +174,7 @@ class SlowStart {
     this.repeats = state === this.lastState ? this.repeats + 1 : 0
     this.lastState = state
     this.known = { reason, told }
-    if (this.repeats === 0) progress?.(`waiting: ${cleanText(told)}`)
+    if (this.repeats === 0) progress?.(`waiting: ${sanitizeText(told)}`)
     // A server may open its port for metrics long before the one for clients.
     if (node && why?.includes('only on') && this.repeats >= QUIET_EXAMINATIONS)
       throw new NotReady(`${systemName} is not ready: ${told}`, told, await quoteLogs([node]))

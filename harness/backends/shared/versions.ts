@@ -1,7 +1,7 @@
 /** Resolves the version and image of each node. Users write `3.5.16` for all nodes, or `n1=3.4.23,n2=3.5.30` per node. */
 
 import { UsageError } from '../../base/errors.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Image } from '../../plugin/container.ts'
 import type { Member } from '../../plugin/members.ts'
 import type { System } from '../../plugin/system.ts'
@@ -42,7 +42,7 @@ export const findVersion = (system: System, asked: string): string => {
   const hasPrefix = (one: string) => one.startsWith(`${asked}.`) || one.startsWith(`${asked}+`)
   const found = all.includes(asked) ? asked : all.findLast(hasPrefix)
   if (found !== undefined) return found
-  throw new UsageError(`--version ${asked}: unknown${suggestion(asked, all)}`)
+  throw new UsageError(`--version ${asked}: unknown${formatDidYouMean(asked, all)}`)
 }
 
 /** Resolves the user's `--version` to a version for each node. @throws UsageError for an unknown version or node */

@@ -2,7 +2,7 @@
 import { backendTraits } from '../../../results/backends.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import { type Backend, MINUTE_MS } from '../backend.ts'
-import { refuseFaults, refuseTarget } from '../needs.ts'
+import { describeUnsupportedTarget, whyFaultsUnsupported } from '../needs.ts'
 
 /** Faults on files, resource limits and TCP connections need real processes. */
 const ABILITIES: readonly Ability[] = [
@@ -32,10 +32,10 @@ export const simBackend: Backend = {
   listAbilities: () => ABILITIES,
   refuse: (demand) => {
     const { source, system, spec } = demand.target
-    if (source === undefined) return refuseTarget(demand.target)
+    if (source === undefined) return describeUnsupportedTarget(demand.target)
     if (system.program === undefined)
       return `cannot simulate ${spec.system}, only the reference systems in "schism list" and those from defineSimulation`
-    return refuseFaults(demand, ABILITIES, 'unsynced writes')
+    return whyFaultsUnsupported(demand, ABILITIES, 'unsynced writes')
   },
   probe: async () => [],
   open: async (run) => (await import('./sim.ts')).simulatedEnvironment(run),

@@ -8,7 +8,7 @@ import type { Body, Message, Program, StartProgram, World } from '../../plugin/p
 import type { Random } from '../../plugin/random.ts'
 import type { SimulatedAssertions } from '../shared/assertions/simulated.ts'
 import type { MessageLog } from '../shared/message-log.ts'
-import type { MessageWatch } from '../shared/message-watch.ts'
+import type { MessageEventSource } from '../shared/message-watch.ts'
 import { ignoredAssertions } from '../shared/node/assertions.ts'
 import { SimDisk } from '../shared/simulated/disk.ts'
 import type { Scheduler } from '../shared/simulated/scheduler.ts'
@@ -21,7 +21,7 @@ export interface NodeContext {
   readonly log?: MessageLog | undefined
   /** Absent if the run has turned assertions off. */
   readonly assertions?: SimulatedAssertions | undefined
-  readonly watch?: MessageWatch
+  readonly watch?: MessageEventSource
   send(message: Message): void
   printed(node: string, text: string): void
   /** The program threw an error, which is a bug. */

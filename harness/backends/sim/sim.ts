@@ -17,12 +17,12 @@ import type { Cluster } from '../../plugin/cluster.ts'
 import type { ClusterNode, Peer } from '../../plugin/members.ts'
 import type { Message, StartProgram } from '../../plugin/program.ts'
 import type { Random } from '../../plugin/random.ts'
-import type { ClusterRequest, Environment, NodeWatch, RunningCluster } from '../cluster.ts'
+import type { ClusterRequest, Environment, ExitSubscription, RunningCluster } from '../cluster.ts'
 import { AssertionLog } from '../shared/assertions/log.ts'
 import { SimulatedAssertions } from '../shared/assertions/simulated.ts'
 import { clusterMembership, restrictToMembers } from '../shared/membership.ts'
 import { MessageLog } from '../shared/message-log.ts'
-import { MessageWatch } from '../shared/message-watch.ts'
+import { MessageEventSource } from '../shared/message-watch.ts'
 import { createSimLinks, createSimTraffic } from '../shared/simulated/capabilities.ts'
 import { SimClients } from '../shared/simulated/clients.ts'
 import { SimNetwork } from '../shared/simulated/network.ts'
@@ -172,7 +172,7 @@ class Simulation {
   readonly nodes: ReadonlyMap<string, SimNode>
   readonly network: SimNetwork
   readonly clients: SimClients
-  readonly watch: MessageWatch
+  readonly watch: MessageEventSource
   readonly lines = new Map<string, string[]>()
   onDelivery: (message: Message) => void = () => {}
   private readonly listeners = new Set<(line: PrintedLine) => void>()
@@ -198,7 +198,7 @@ class Simulation {
     })
     const send = (message: Message): void => this.network.send(message)
     this.clients = new SimClients({ send, scheduler })
-    this.watch = new MessageWatch(names, scheduler, true)
+    this.watch = new MessageEventSource(names, scheduler, true)
     const context = {
       watch: this.watch,
       scheduler,
@@ -234,7 +234,7 @@ class Simulation {
     }
   }
 
-  watchNodes(observe: (observation: Observation) => void): NodeWatch {
+  watchNodes(observe: (observation: Observation) => void): ExitSubscription {
     this.observe = observe
     return {
       stop: () => {

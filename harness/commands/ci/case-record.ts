@@ -1,8 +1,13 @@
 /** Creates the record of a case from its run. */
 import { stripVTControlCharacters } from 'node:util'
 import { type CaseRecord, toCaseResult } from '../../../results/ci/record.ts'
-import { defined } from '../../../results/defined.ts'
-import { type Conclusion, conclude, exitCodeOf, type Reason } from '../../../results/outcome.ts'
+import { omitUndefined } from '../../../results/defined.ts'
+import {
+  type Conclusion,
+  deriveConclusion,
+  exitCodeOf,
+  type Reason,
+} from '../../../results/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
 import { describeResult, type RunResult } from '../../executor/executor.ts'
 import { type CombinedConclusion, concludeRuns } from '../../judge/conclusions.ts'
@@ -43,7 +48,7 @@ export const recordCase = (
     ...describeCase({ ...one, run }),
     ...deriveOutcomeFields(summary),
     says: describeResult(result),
-    ...defined({
+    ...omitUndefined({
       proofFaults: report?.proofFaults,
       rules: result.verdict.rules,
       expected: summary.expected,
@@ -65,7 +70,7 @@ export const recordCaseNotRun = (
   more: readonly Reason[] = [],
 ): CaseRecord => ({
   ...describeCase(one),
-  ...deriveOutcomeFields(conclude([...more, { code: 'not-run', message: says }])),
+  ...deriveOutcomeFields(deriveConclusion([...more, { code: 'not-run', message: says }])),
   says,
   tookMs: 0,
   retried: [],

@@ -7,7 +7,7 @@ import type { BackendName } from '../../../results/backends.ts'
 import type { FindingPlan } from '../../../results/finding.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import type { Target } from '../../backends/backend.ts'
-import type { Preferences } from '../../backends/choose.ts'
+import type { BackendPreferences } from '../../backends/choose.ts'
 import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
@@ -45,12 +45,12 @@ export const describeFaults = ({ faults = [], template, planFile }: RunRequest):
  * The preferences for the backend of a case: its own setting, otherwise that of the configuration. `auto` simulates a
  * reference system if the case prefers that, or if no container engine is available.
  */
-export const findPreferences = (
+export const findBackendPreferences = (
   target: Target,
   own: BackendName | undefined,
   prefersSimulation: boolean,
   { config, hasEngine, warn }: CaseContext,
-): Preferences => {
+): BackendPreferences => {
   const general = config.backend === 'auto' ? undefined : backends[config.backend]
   // One configuration may list programs and servers, so its setting applies only to the systems of its kind.
   const applies = general?.kinds.some((kind) => target[kind] !== undefined)

@@ -9,11 +9,11 @@ import { formatReplayCommand } from '../../../results/replay-command.ts'
 import type { RunRecord, SystemSpec } from '../../../results/run.ts'
 import { tally } from '../../../results/tally.ts'
 import { mapPaths, type UserSystem } from '../../../results/user-system.ts'
-import { chooseBackend, toDemand } from '../../backends/choose.ts'
+import { chooseBackend, toRunRequirements } from '../../backends/choose.ts'
 import { backends, findObstacle } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
-import type { OwnFiles } from '../../judge/input.ts'
+import type { UserPlugInFiles } from '../../judge/input.ts'
 import { looksLikeFile } from '../../judge/user-file.ts'
 import { listFilesToLoad, mapFiles } from '../../run/own-files.ts'
 import { planRun } from '../../run/plan.ts'
@@ -27,7 +27,7 @@ import {
 } from '../../run/trust.ts'
 import { hasSeededBug } from '../../search/minimize/finding.ts'
 import { type ResolvedSystem, resolveSystem } from '../../targets/resolve.ts'
-import { type Case, type CaseContext, findPreferences, withErrorPrefix } from './case.ts'
+import { type Case, type CaseContext, findBackendPreferences, withErrorPrefix } from './case.ts'
 import type { MatrixEntry } from './config.ts'
 import { makeEntryCases } from './entry.ts'
 
@@ -67,7 +67,7 @@ const listFindingFolders = ({ source, config, resolvePath }: CaseContext): reado
 
 const resolveEntrySystem = async (
   given: UserSystem,
-  files: OwnFiles,
+  files: UserPlugInFiles,
   { catalog, resolvePath, warn }: CaseContext,
 ): Promise<ResolvedSystem> => {
   const system = await resolveSystem(movePaths(given, resolvePath), {
@@ -103,7 +103,7 @@ const listFiles = ({
   faults = [],
   template = [],
   plugIns = [],
-}: MatrixEntry): OwnFiles => {
+}: MatrixEntry): UserPlugInFiles => {
   const naming = [{ faults: faults.flat() }, ...template.map((one) => ({ template: one }))]
   const named = naming.flatMap((parameters) => listFilesToLoad(parameters).plugIns ?? [])
   return {
@@ -170,7 +170,7 @@ const makeFindingCase = async (
     planFile,
     ...(hasSeededBug(plan) && { expect: [anomaly, ...others].join(',') }),
   }
-  const preferences = findPreferences(
+  const preferences = findBackendPreferences(
     system,
     await findOwnBackend(plan, entries),
     isSimulated,
@@ -179,7 +179,7 @@ const makeFindingCase = async (
   const wanted = await chooseBackend({ target: system }, preferences)
   let run = planRun({ ...request, backend: wanted }, catalog)
   // A finding may need more than the configured backend offers, such as a trigger on messages. It must still be replayed.
-  const demand = toDemand(run, system)
+  const demand = toRunRequirements(run, system)
   const refusal = backends[wanted].refuse(demand)
   if (refusal !== undefined) {
     const backend = await chooseBackend(demand, { prefersSimulation: () => isSimulated })

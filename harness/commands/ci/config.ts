@@ -20,7 +20,7 @@ import {
 } from '../../../results/run-parameters.ts'
 import { composeSystem, hostsSystem, programSystem } from '../../../results/user-system.ts'
 import { UsageError } from '../../base/errors.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { WorkloadName } from '../../plugin/names.ts'
 import { formatFirstIssue } from '../../run/schedule/check.ts'
 
@@ -220,7 +220,9 @@ export const parseSettings = <T>(
   const known = place.includes('system')
     ? [...new Set(systemKinds.flatMap(({ shape }) => Object.keys(shape)))]
     : Object.keys(fieldsAt(place))
-  throw new UsageError(`${source}: ${[...place, key].join('.')}: unknown${suggestion(key, known)}`)
+  throw new UsageError(
+    `${source}: ${[...place, key].join('.')}: unknown${formatDidYouMean(key, known)}`,
+  )
 }
 
 interface UnknownKey {

@@ -7,12 +7,16 @@ import {
   type RunParameters,
   toConfigName,
 } from '../../../results/run-parameters.ts'
-import { planOnBackend, requireAccepted, toDemand } from '../../backends/choose.ts'
+import {
+  planOnBackend,
+  requireCompatibleBackend,
+  toRunRequirements,
+} from '../../backends/choose.ts'
 import { hasReference } from '../../base/secret-references.ts'
 import { planRun } from '../../run/plan.ts'
-import { listDemands, makeRequest, type RunRequest } from '../../run/request.ts'
+import { deriveRunRequirements, makeRequest, type RunRequest } from '../../run/request.ts'
 import type { ResolvedSystem } from '../../targets/resolve.ts'
-import { type Case, type CaseContext, describeFaults, findPreferences } from './case.ts'
+import { type Case, type CaseContext, describeFaults, findBackendPreferences } from './case.ts'
 import type { MatrixEntry } from './config.ts'
 
 /** Creates one case for each combination of an entry's values. @throws UsageError for an impossible case */
@@ -28,8 +32,8 @@ export const makeEntryCases = async (
   for (const planFile of entry.plan?.map(resolvePath) ?? [undefined])
     for (const parameters of listCombinations(entry)) {
       const first = await planOnBackend(
-        listDemands(system, parameters),
-        findPreferences(system, parameters.backend, false, context),
+        deriveRunRequirements(system, parameters),
+        findBackendPreferences(system, parameters.backend, false, context),
         (backend) => {
           const input = { system, backend, parameters, options, planFile, seed: config.seed, warn }
           const request = makeRequest(input)
@@ -39,7 +43,7 @@ export const makeEntryCases = async (
       for (const seed of listSeeds(entry, first.request.seed)) {
         const request = { ...first.request, seed }
         const run = seed === first.run.seed ? first.run : planRun(request, system.catalog)
-        requireAccepted(toDemand(run, system), run.backend)
+        requireCompatibleBackend(toRunRequirements(run, system), run.backend)
         cases.push({
           name: nameCase(request, entry, run),
           place,

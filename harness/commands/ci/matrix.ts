@@ -2,7 +2,7 @@
 
 import { hostname } from 'node:os'
 import { type CiRecord, countByResult, listConclusions } from '../../../results/ci/record.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { exitCodeOf, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { wallTime } from '../../base/clock.ts'
 import { computeDigest } from '../../base/digest.ts'
@@ -43,7 +43,7 @@ export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
   const concurrency = executor.concurrency.bind(executor)
   const events = new CiEventLog(folder, () => timeBudget.tookMs(), options.progress, options.print)
   const { emit } = events
-  emit({ event: 'begin', cases: cases.length, matrix: all.length, ...defined({ shard }) })
+  emit({ event: 'begin', cases: cases.length, matrix: all.length, ...omitUndefined({ shard }) })
   const order = budgetMs === undefined ? cases : sampleCases(cases, { seed, budgetMs, concurrency })
   const inOrder = await runCases({
     cases: order,
@@ -78,7 +78,7 @@ export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
     host: hostname(),
     config: source,
     matrixDigest: computeDigest(...all.map(({ name }) => `${name}\n`)).slice(0, 16),
-    ...defined({ shard, budgetMs }),
+    ...omitUndefined({ shard, budgetMs }),
     ...(left.length > 0 && { neededMs: Math.round(timeBudget.neededMs(left, concurrency)) }),
     code,
     ...results,

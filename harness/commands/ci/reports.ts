@@ -8,7 +8,7 @@ import { formatConsoleReport } from '../../../results/ci/console.ts'
 import { junit } from '../../../results/ci/junit.ts'
 import { type CiRecord, ciFiles, listConclusions } from '../../../results/ci/record.ts'
 import { formatMarkdownSummary, MAX_SUMMARY_BYTES } from '../../../results/ci/summary.ts'
-import { type Conclusion, conclude, type Reason } from '../../../results/outcome.ts'
+import { type Conclusion, deriveConclusion, type Reason } from '../../../results/outcome.ts'
 import { withFileError, writeAtomically } from '../../../results/store.ts'
 import { classifyError } from '../../base/classify-error.ts'
 
@@ -50,7 +50,7 @@ export const publishReports = (
   if (how === 'json') console.log(JSON.stringify(record, null, 2))
   if (how === 'text') console.log(`${formatConsoleReport(record)}\nreports in ${folder}`)
   for (const { message } of failures) console.error(`schism: ${message}`)
-  return [...listConclusions(record), conclude(failures)]
+  return [...listConclusions(record), deriveConclusion(failures)]
 }
 
 /** Appends the summary to the job's summary page, which has a size limit. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { concludeWith, type Outcome } from '../../../results/outcome.ts'
+import { conclusionFromReason, type Outcome } from '../../../results/outcome.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Case } from './case.ts'
 import { runCase } from './run-case.ts'
@@ -13,7 +13,7 @@ const conclude = async (
   const run = async ({ spec }: { readonly spec: { readonly seed: number } }) => {
     const outcome = outcomes[spec.seed] ?? 'unknown'
     const conclusion =
-      outcome === 'abandoned' ? concludeWith(outcome, '') : { outcome, reasons: [] }
+      outcome === 'abandoned' ? conclusionFromReason(outcome, '') : { outcome, reasons: [] }
     return { verdict: { ...conclusion, anomalies: [] } } as unknown as RunResult
   }
   const { signal } = new AbortController()

@@ -4,7 +4,7 @@ import {
   listCampaignFolders,
   readCampaign,
 } from '../../../results/campaign.ts'
-import { catchMessages } from '../../base/errors.ts'
+import { collectErrorMessages } from '../../base/errors.ts'
 import { countRuns, isCampaignRunning } from '../../search/campaign/record.ts'
 
 export interface CampaignOverview extends Omit<CampaignRecord, 'situations' | 'findings'> {
@@ -41,7 +41,7 @@ const showCampaign = (record: CampaignRecord): CampaignOverview => {
 export const listCampaignOverviews = (store: string): CampaignsResponse => {
   const campaigns: CampaignOverview[] = []
   const problems = listCampaignFolders(store).flatMap((folder) =>
-    catchMessages(() => {
+    collectErrorMessages(() => {
       const record = readCampaign(folder)
       if (record !== undefined) campaigns.push(showCampaign(record))
     }),

@@ -7,10 +7,10 @@ import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vi
 import { commandIn } from '../../testing/command.ts'
 import { queueEnv, startQueue, type TestQueue } from '../../testing/queue.ts'
 import type { Job } from '../executor.ts'
-import { packDelivery, unpackDelivery } from './delivery.ts'
+import { packJobResult, unpackJobResult } from './delivery.ts'
 import { signJob } from './jobs.ts'
 import { NO_PERMISSION_MESSAGE } from './permission.ts'
-import { type Delivery, deliveryKey, JOINED, type Session } from './protocol.ts'
+import { JOINED, type JobResultPayload, jobResultKey, type Session } from './protocol.ts'
 import { connect, openQueue, openSessionRegistry, openWorkerRegistry } from './redis.ts'
 import { Signer } from './signer.ts'
 
@@ -89,11 +89,11 @@ const openSession = async (id: string, more: Partial<Session> = {}) => {
     .toBe(JOINED)
   const add = (jobId: string, data: unknown) => jobs.add('x', data, { jobId })
   const sign = (jobId: string, job: Job, by = signer) => signJob(by, jobs.name, jobId, job)
-  const run = async (jobId: string, job: Job): Promise<Delivery> => {
+  const run = async (jobId: string, job: Job): Promise<JobResultPayload> => {
     await add(jobId, sign(jobId, job))
-    const key = deliveryKey(id, jobId)
+    const key = jobResultKey(id, jobId)
     await expect.poll(() => redis.exists(key)).toBe(1)
-    return (await unpackDelivery(signer, key, (await redis.getBuffer(key))!)) as Delivery
+    return (await unpackJobResult(signer, key, (await redis.getBuffer(key))!)) as JobResultPayload
   }
   return { add, sign, run }
 }
@@ -185,12 +185,16 @@ test('malformed entries and forged results neither stop a hunt nor change what i
   await redis.set('schism:workers:broken', 'null')
   await redis.sadd('schism:workers', 'broken')
   const verdict = { outcome: 'violation', valid: false, reasons: [], anomalies: [] }
-  const forged = { result: { verdict }, files: { forged: '' }, worker: 'w' } as unknown as Delivery
-  const keyOf = (job: number) => deliveryKey(id, `run-${job}`)
-  await redis.set(keyOf(1), await packDelivery(stranger, keyOf(1), forged))
+  const forged = {
+    result: { verdict },
+    files: { forged: '' },
+    worker: 'w',
+  } as unknown as JobResultPayload
+  const keyOf = (job: number) => jobResultKey(id, `run-${job}`)
+  await redis.set(keyOf(1), await packJobResult(stranger, keyOf(1), forged))
   await redis.hset(`schism:${id}-sim:run-1`, 'data', '{')
   await redis.hset(`schism:${id}-sim:run-2`, 'opts', '{')
-  await redis.set(keyOf(2), await packDelivery(signer, keyOf(99), forged))
+  await redis.set(keyOf(2), await packJobResult(signer, keyOf(99), forged))
   await redis.rpush(keyOf(3), 'x')
   await redis.set(`schism:${id}-sim:run-4`, 'no hash')
   await redis.xadd(`schism:${id}-sim:events`, '*', 'event', 'completed', 'returnvalue', '{')

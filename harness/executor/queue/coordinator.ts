@@ -8,7 +8,7 @@ import { QueueEvents } from 'bullmq'
 import type { Redis } from 'ioredis'
 import type { BackendName } from '../../../results/backends.ts'
 import type { WorkerState } from '../../../results/campaign.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { backends } from '../../backends/index.ts'
 import { classifyError } from '../../base/classify-error.ts'
@@ -22,17 +22,17 @@ import {
   type Job,
   type RunResult,
 } from '../executor.ts'
-import { unpackDelivery, writeFiles } from './delivery.ts'
+import { unpackJobResult, writeFiles } from './delivery.ts'
 import { BadEntry, reportOnce } from './entries.ts'
 import type { RunInputs } from './inputs.ts'
 import { describeJob, explainFailure, findStoredJob, signJob } from './jobs.ts'
 import {
-  type Delivery,
-  deliveryKey,
+  formatJobId,
+  formatQueueName,
   type Heartbeat,
   JOINED,
-  nameJob,
-  nameQueue,
+  type JobResultPayload,
+  jobResultKey,
   type Session,
 } from './protocol.ts'
 import {
@@ -73,7 +73,7 @@ interface OpenJob {
 }
 
 /** `withdrawn`: no worker started the job, or its result is no longer needed. */
-type Ended = Delivery | 'withdrawn'
+type Ended = JobResultPayload | 'withdrawn'
 
 const TICK_MS = 250
 /** The number of ticks between checks of all open jobs against Redis. */
@@ -115,7 +115,7 @@ export class Coordinator implements Executor {
     }
     for (const backend of options.backends) {
       this.queues.set(backend, openQueue(options.redis, this.id, backend))
-      const listener = new QueueEvents(nameQueue(this.id, backend), {
+      const listener = new QueueEvents(formatQueueName(this.id, backend), {
         ...makeBlockingConnectionOptions(options.address),
         lastEventId: '0',
       })
@@ -133,7 +133,7 @@ export class Coordinator implements Executor {
   listWorkers(): WorkerState[] {
     return this.workers.map(({ id, name, schism, runs, running, sessions, trouble }) => {
       const refusal = sessions[this.id] === JOINED ? undefined : sessions[this.id]
-      return { id, name, schism, runs, running, ...defined({ trouble: trouble ?? refusal }) }
+      return { id, name, schism, runs, running, ...omitUndefined({ trouble: trouble ?? refusal }) }
     })
   }
 
@@ -192,7 +192,7 @@ export class Coordinator implements Executor {
     }
   }
 
-  private receive({ result, files, worker }: Delivery): RunResult {
+  private receive({ result, files, worker }: JobResultPayload): RunResult {
     const { verdict, folder: _, ...rest } = result
     try {
       writeFiles(files, this.options.store)
@@ -216,7 +216,7 @@ export class Coordinator implements Executor {
   }
 
   private openJob(job: Job, settle: OpenJob['settle']): void {
-    const open = { job, id: nameJob(++this.jobs), settle, missing: 0 }
+    const open = { job, id: formatJobId(++this.jobs), settle, missing: 0 }
     this.open.set(open.id, open)
     void succeeds(this.add(open))
   }
@@ -273,11 +273,11 @@ export class Coordinator implements Executor {
   /** Takes the result of a job out of Redis, if it is there. */
   private async collect(id: string): Promise<void> {
     const { redis, signer, report } = this.channel
-    const key = deliveryKey(this.id, id)
+    const key = jobResultKey(this.id, id)
     // Use MGET because, unlike GET, it does not fail if the key has the wrong type.
     const [sealed] = await redis.mgetBuffer(key)
     if (!sealed) return
-    const delivery = await unpackDelivery(signer, key, sealed)
+    const delivery = await unpackJobResult(signer, key, sealed)
     if (delivery instanceof BadEntry) report(delivery)
     else this.settle(id, delivery)
     await redis.del(key)
@@ -289,7 +289,7 @@ export class Coordinator implements Executor {
     const state = await queue.getJobState(open.id)
     await this.collect(open.id)
     if (!this.open.has(open.id)) return
-    const isTaken = this.workers.some(({ jobs }) => jobs.includes(deliveryKey(this.id, open.id)))
+    const isTaken = this.workers.some(({ jobs }) => jobs.includes(jobResultKey(this.id, open.id)))
     open.missing = !isTaken && (state === 'completed' || state === 'unknown') ? open.missing + 1 : 0
     // Do not add the job again if a worker is running it. The worker sends the result even if Redis has lost the job.
     if (isTaken) return

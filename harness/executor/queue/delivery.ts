@@ -8,7 +8,7 @@ import { updateLatestLink, withFileError } from '../../../results/store.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { RunResult } from '../executor.ts'
 import { BadEntry, parseEntry } from './entries.ts'
-import { type Delivery, deliverySchema } from './protocol.ts'
+import { type JobResultPayload, jobResultSchema } from './protocol.ts'
 import type { Signer } from './signer.ts'
 
 /** If a run's files exceed this size, the largest are omitted. A Node string holds at most 512 MB. */
@@ -18,7 +18,7 @@ const MAX_BYTES = 256 * 2 ** 20
  * Takes the files of a run out of a worker's store.
  * @param to the coordinator's store, which replaces the worker's in all paths
  */
-export const collectFiles = (result: RunResult, from: string, to: string): Delivery => {
+export const collectFiles = (result: RunResult, from: string, to: string): JobResultPayload => {
   const { folder } = result
   if (folder === undefined) return { result, files: {} }
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
@@ -65,10 +65,10 @@ export const writeFiles = (files: Readonly<Record<string, string>>, store: strin
 const SMALL_BYTES = 2 ** 16
 
 /** Serializes, compresses and signs a result. @param key its Redis key, which the signature covers */
-export const packDelivery = async (
+export const packJobResult = async (
   signer: Signer,
   key: string,
-  delivery: Delivery,
+  delivery: JobResultPayload,
 ): Promise<Buffer> => {
   const text = JSON.stringify(delivery)
   const packed = text.length < SMALL_BYTES ? text : await promisify(gzip)(text, { level: 1 })
@@ -76,14 +76,14 @@ export const packDelivery = async (
 }
 
 /** Verifies, decompresses and parses a result. The signature is checked first, so untrusted data is never decompressed. */
-export const unpackDelivery = async (
+export const unpackJobResult = async (
   signer: Signer,
   key: string,
   sealed: Buffer,
-): Promise<Delivery | BadEntry> => {
+): Promise<JobResultPayload | BadEntry> => {
   const packed = signer.unseal(key, sealed)
   if (packed === undefined) return new BadEntry('result', 'signature')
   const isPlain = packed[0] === '{'.charCodeAt(0)
   const text = isPlain ? packed : await promisify(gunzip)(packed).catch(() => '')
-  return parseEntry<Delivery>('result', deliverySchema, text.toString())
+  return parseEntry<JobResultPayload>('result', jobResultSchema, text.toString())
 }

@@ -63,7 +63,7 @@ export interface Heartbeat extends WorkerState {
   readonly capacity: Readonly<Partial<Record<BackendName, number>>>
   /** The fault-injection abilities of the worker's container engine. */
   readonly abilities: readonly string[]
-  /** The jobs that the worker has taken, identified by their result keys (`deliveryKey`). */
+  /** The jobs that the worker has taken, identified by their result keys (`jobResultKey`). */
   readonly jobs: readonly string[]
   /** For each session, `joined` or the reason why the worker refuses its jobs. */
   readonly sessions: Readonly<Record<string, string>>
@@ -93,7 +93,7 @@ export const jobSchema = z.object({
 export const JOINED = 'joined'
 
 /** The result of a job, with the files of its run. */
-export interface Delivery {
+export interface JobResultPayload {
   readonly result: RunResult
   /** The base64 content of each file, keyed by its path relative to the store. */
   readonly files: Readonly<Record<string, string>>
@@ -101,7 +101,7 @@ export interface Delivery {
   readonly worker?: string
 }
 
-export const deliverySchema = z.object({
+export const jobResultSchema = z.object({
   result: z.object({
     verdict: z
       .object({
@@ -118,9 +118,10 @@ export const deliverySchema = z.object({
 /** The prefix of all Redis keys. */
 export const REDIS_KEY_PREFIX = 'schism'
 
-export const nameQueue = (session: string, backend: BackendName): string => `${session}-${backend}`
+export const formatQueueName = (session: string, backend: BackendName): string =>
+  `${session}-${backend}`
 
-export const nameJob = (number: number): string => `run-${number}`
+export const formatJobId = (number: number): string => `run-${number}`
 export const parseJobNumber = (id: string): number => Number(id.replace('run-', ''))
 
 /** The Redis key under which BullMQ stores a job. */
@@ -130,5 +131,5 @@ export const jobKey = (queue: string, job: string): string => `${REDIS_KEY_PREFI
  * The key of a job's `Delivery`. A BullMQ return value would be copied into the event stream, and files are too big for
  * that.
  */
-export const deliveryKey = (session: string, job: string): string =>
+export const jobResultKey = (session: string, job: string): string =>
   `${REDIS_KEY_PREFIX}:delivery:${session}:${job}`

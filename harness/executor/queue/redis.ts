@@ -14,9 +14,9 @@ import { succeeds } from '../../base/promises.ts'
 import { BadEntry, parseEntry, type ReportBadEntry } from './entries.ts'
 import {
   ENTRY_TTL_MS,
+  formatQueueName,
   type Heartbeat,
   heartbeatSchema,
-  nameQueue,
   REDIS_KEY_PREFIX,
   type Session,
   sessionSchema,
@@ -218,7 +218,7 @@ export const registerQueues = async (
 
 /** Opens a session's BullMQ queue for one backend. Closing the queue leaves the shared connection open. */
 export const openQueue = (redis: Redis, session: string, backend: BackendName) =>
-  new Queue<unknown>(nameQueue(session, backend), {
+  new Queue<unknown>(formatQueueName(session, backend), {
     connection: redis,
     prefix: REDIS_KEY_PREFIX,
     skipVersionCheck: true,

@@ -11,7 +11,7 @@
 import { monotonicMs } from '../../base/clock.ts'
 import { ENTRY_TTL_MS, parseJobNumber, type Session } from './protocol.ts'
 
-export class ReplayFilter {
+export class ReplayAttackGuard {
   /** For each session, the highest sequence number seen so far, and when it was seen. */
   private readonly newest = new Map<string, { readonly sequence: number; readonly atMs: number }>()
 

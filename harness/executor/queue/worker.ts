@@ -21,17 +21,17 @@ import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
 import { failedResult, type Job } from '../executor.ts'
 import { LocalExecutor } from '../local.ts'
 import { CoreSemaphore } from '../slots.ts'
-import { collectFiles, packDelivery } from './delivery.ts'
+import { collectFiles, packJobResult } from './delivery.ts'
 import { BadEntry, reportOnce } from './entries.ts'
 import { describeInputMismatch, identifyBuild, listUserFiles } from './inputs.ts'
 import { describeJob, REDIS_FULL_MESSAGE, readJob } from './jobs.ts'
 import { NO_PERMISSION_MESSAGE, needsPermission } from './permission.ts'
 import {
-  type Delivery,
-  deliveryKey,
+  formatQueueName,
   type Heartbeat,
   JOINED,
-  nameQueue,
+  type JobResultPayload,
+  jobResultKey,
   type Session,
 } from './protocol.ts'
 import {
@@ -42,7 +42,7 @@ import {
   type SignedConnection,
   waitAtMost,
 } from './redis.ts'
-import { isJobFinished, ReplayFilter } from './replays.ts'
+import { isJobFinished, ReplayAttackGuard } from './replays.ts'
 import type { Signer } from './signer.ts'
 
 export interface WorkerOptions extends Pick<Heartbeat, 'capacity' | 'abilities'> {
@@ -98,13 +98,13 @@ export class QueueWorker {
   /** The number of runs that this worker has finished. */
   runs = 0
   private readonly channel: SignedConnection
-  private readonly replays = new ReplayFilter(this.id)
+  private readonly replays = new ReplayAttackGuard(this.id)
   private readonly slots: CoreSemaphore
   private readonly cores: number
   private readonly joined = new Map<string, JoinedSession>()
   private readonly leaving = new Map<string, Promise<void>>()
   private readonly refused = new Map<string, { readonly says: string; readonly atMs: number }>()
-  /** The jobs that this worker has taken, identified by their result keys (`deliveryKey`). */
+  /** The jobs that this worker has taken, identified by their result keys (`jobResultKey`). */
   private readonly taken = new Set<string>()
   /** Runs built-in simulations. It is kept across sessions, because the JIT needs about a hundred runs to warm up. */
   private warm: LocalExecutor | undefined
@@ -247,12 +247,12 @@ export class QueueWorker {
     const { address, capacity } = this.options
     const consumers = backends.map((backend) =>
       new Worker<unknown>(
-        nameQueue(session.id, backend),
+        formatQueueName(session.id, backend),
         (job, token) => {
           const count = Math.floor(this.cores / capacity[backend]!)
           const work = this.slots.use(count, () => this.handleJob(one, job, token))
           one.working.add(work)
-          const key = deliveryKey(session.id, job.id!)
+          const key = jobResultKey(session.id, job.id!)
           this.taken.add(key)
           return work.finally(() => {
             one.working.delete(work)
@@ -348,10 +348,14 @@ export class QueueWorker {
    * Stores a job's result in Redis. Keeps retrying while Redis is down, but gives up after a few attempts if it is out of
    * memory.
    */
-  private async deliver(one: JoinedSession, queued: QueuedJob, delivery: Delivery): Promise<void> {
+  private async deliver(
+    one: JoinedSession,
+    queued: QueuedJob,
+    delivery: JobResultPayload,
+  ): Promise<void> {
     const { redis, signer } = this.options
-    const key = deliveryKey(one.session.id, queued.id!)
-    const packed = await packDelivery(signer, key, { ...delivery, worker: this.id })
+    const key = jobResultKey(one.session.id, queued.id!)
+    const packed = await packJobResult(signer, key, { ...delivery, worker: this.id })
     for (let refusals = 0; !one.isLeaving; await delay(TICK_MS)) {
       const error = await redis.set(key, packed, 'EX', DELIVERY_S).catch((error: Error) => error)
       if (error === 'OK') return
@@ -360,7 +364,11 @@ export class QueueWorker {
     }
   }
 
-  private async execute(one: JoinedSession, job: Job, queued: QueuedJob): Promise<Delivery> {
+  private async execute(
+    one: JoinedSession,
+    job: Job,
+    queued: QueuedJob,
+  ): Promise<JobResultPayload> {
     // Check the job itself, because the session's `needsPermission` flag does not prove what will run.
     if (!this.options.allowsCode && (needsPermission(job.spec) || job.commit !== undefined))
       return {

@@ -2,7 +2,7 @@
 import type { History } from '../../../checkers/core/history/history.ts'
 import { findObservations } from '../../../checkers/shared/fault-events.ts'
 import { pluralize } from '../../../checkers/shared/format.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import type { VerdictRecord } from '../../../results/run.ts'
 import { makeUnjudgedVerdict } from '../../../results/unjudged.ts'
@@ -60,13 +60,13 @@ const selectSettling = async (asked: JudgeInput, history: History) => {
     // If the operations fit two models, use the weaker one, as the final check does. A violation then holds for both.
     const weaker = isInferred && model !== undefined ? weakerModels[model] : undefined
     const used = weaker ?? choice
-    const all = await selectCheckers({ ...asked, ...defined({ choice: used }) })
+    const all = await selectCheckers({ ...asked, ...omitUndefined({ choice: used }) })
     const context = {
       model: used?.model,
       initial: choice?.initial?.value,
       initials: choice?.initials,
     }
-    return restrictToSettledAnomalies(all, defined(context))
+    return restrictToSettledAnomalies(all, omitUndefined(context))
   } catch (error) {
     // Later operations may still identify the model.
     const mayPass = error instanceof UsageError && isInferred && !(await findRun(asked.path))

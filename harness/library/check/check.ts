@@ -7,8 +7,8 @@ import {
   type CheckOptions,
   type JudgedHistory,
   prepareCheck,
-  requireEnds,
-  requireSuccesses,
+  unknownIfCallsPending,
+  unknownIfNeverSucceeded,
 } from './prepare.ts'
 import type { Recording } from './read-history.ts'
 
@@ -143,7 +143,7 @@ export const defineModel = <State, Call extends ModelCall = ModelCall>(
 
 const judge = async (history: Recording, options: CheckOptions): Promise<JudgedHistory> => {
   const judged = (await prepareCheck(options))(history)
-  return requireSuccesses(Array.isArray(history) ? judged : requireEnds(judged))
+  return unknownIfNeverSucceeded(Array.isArray(history) ? judged : unknownIfCallsPending(judged))
 }
 
 const MAX_ANOMALIES = 3

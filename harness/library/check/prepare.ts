@@ -4,10 +4,10 @@ import type { History } from '../../../checkers/core/history/history.ts'
 import { isJsValue, toRecordable } from '../../../checkers/core/js-values.ts'
 import { createStatsChecker } from '../../../checkers/run/stats.ts'
 import type { ConsistencyModel, IsolationLevel } from '../../../checkers/shared/promises.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import type { VerdictRecord } from '../../../results/run.ts'
 import { UsageError } from '../../base/errors.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import { chooseCheckers, OptionError } from '../../judge/choose.ts'
 import type { CheckerChoice } from '../../judge/input.ts'
 import { DEFAULT_CHECK_LIMITS, startLimits } from '../../judge/limits.ts'
@@ -99,7 +99,7 @@ export const chooseCheckersByOptions = (
 }
 
 /** Makes the verdict unknown if a method never succeeded. Every model allows indeterminate calls, so they prove nothing. @internal */
-export const requireSuccesses = ({ history, verdict }: JudgedHistory): JudgedHistory => {
+export const unknownIfNeverSucceeded = ({ history, verdict }: JudgedHistory): JudgedHistory => {
   const counted = createStatsChecker()(history, startLimits(DEFAULT_CHECK_LIMITS))
   if (verdict.valid === false || counted.valid !== 'unknown' || history.length === 0)
     return { history, verdict }
@@ -115,7 +115,7 @@ export const requireSuccesses = ({ history, verdict }: JudgedHistory): JudgedHis
 }
 
 /** Makes the verdict unknown if a call is still running. It hangs or was not awaited, and its result may be wrong. @internal */
-export const requireEnds = ({ history, verdict }: JudgedHistory): JudgedHistory => {
+export const unknownIfCallsPending = ({ history, verdict }: JudgedHistory): JudgedHistory => {
   const open = [...history.operations()].filter(({ completion }) => completion === undefined)
   if (verdict.valid === false || open.length === 0) return { history, verdict }
   const names = [...new Set(open.map(({ invoke }) => invoke.f))].join(', ')
@@ -132,7 +132,7 @@ export const refuseUnknownOptions = (options: object, known: readonly string[]):
     throw new UsageError("options: expected an object such as { model: 'register' }")
   const unknown = Object.keys(options).find((name) => !known.includes(name))
   if (unknown !== undefined)
-    throw new UsageError(`unknown option ${unknown}${suggestion(unknown, known)}`)
+    throw new UsageError(`unknown option ${unknown}${formatDidYouMean(unknown, known)}`)
 }
 
 const toChoice = (given: CheckOptions): CheckerChoice & { readonly model: string } => {
@@ -142,7 +142,7 @@ const toChoice = (given: CheckOptions): CheckerChoice & { readonly model: string
   return {
     model: typeof model === 'string' ? model : 'your model',
     options: Object.fromEntries(Object.entries(options).map(([name, value]) => [name, `${value}`])),
-    ...defined({ consistency: levels, tolerate, versionOrder, failedCas }),
+    ...omitUndefined({ consistency: levels, tolerate, versionOrder, failedCas }),
     ...(initial === undefined ? {} : { initial: { value: toRecordable(initial) } }),
   }
 }

@@ -1,7 +1,7 @@
 /** Validates the user's request, then starts or attaches the cluster with the same code that runs use. */
 import { randomBytes } from 'node:crypto'
 import { z } from 'zod'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { composeSystem, type UserSystem } from '../../../results/user-system.ts'
 import type { ClusterRequest, RunningCluster } from '../../backends/cluster.ts'
 import { READY_MS } from '../../backends/cluster.ts'
@@ -15,7 +15,7 @@ import type { Ability } from '../../plugin/capabilities/abilities.ts'
 import { CLIENTS } from '../../plugin/capabilities/traffic.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
-import { chooseSize } from '../../run/plan.ts'
+import { chooseNodeCount } from '../../run/plan.ts'
 import { formatFirstIssue } from '../../run/schedule/check.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { NO_CLIENT } from '../../targets/no-client.ts'
@@ -64,7 +64,7 @@ const parseSource = (source: unknown): UserSystem => {
   return {
     services: ['*'],
     client: NO_CLIENT,
-    ...defined(parseOrThrow('startCluster', composeSource, source)),
+    ...omitUndefined(parseOrThrow('startCluster', composeSource, source)),
   } as UserSystem
 }
 
@@ -81,7 +81,11 @@ export const startOwnedCluster = async (
   const userSystem = parseSource(source)
   const { spec, system, catalog, remarks } = await loadSystem({ system: '', userSystem })
   for (const line of remarks) context.progress(line)
-  const nodes = chooseSize({ ...spec, ...defined({ nodes: asked.nodes }) }, system, 'nodes')
+  const nodes = chooseNodeCount(
+    { ...spec, ...omitUndefined({ nodes: asked.nodes }) },
+    system,
+    'nodes',
+  )
   const topology = buildTopology(system, nodes, version)
   const texts = Object.entries(asked.options).map(([name, value]) => [name, String(value)])
   const needs = asked.faults.map(
@@ -95,7 +99,7 @@ export const startOwnedCluster = async (
     nodes,
     options: parseOptions(system.options, Object.fromEntries(texts), 'option'),
     needs: Object.fromEntries(needs),
-    ...defined({ version }),
+    ...omitUndefined({ version }),
   })
   const prepared = needs.flatMap(([, abilities]) => abilities)
   return {

@@ -4,7 +4,7 @@
  * out of the user's process, and is not affected by that process' fake timers.
  */
 import { classifyError } from '../../base/classify-error.ts'
-import { cleanText } from '../../base/foreign-text.ts'
+import { sanitizeText } from '../../base/foreign-text.ts'
 import { killOwnTree } from '../../base/platform.ts'
 import { succeeds } from '../../base/promises.ts'
 import type { OwnerMessage, OwnerRequest } from './messages.ts'
@@ -14,7 +14,7 @@ import { ClusterOwner } from './owner.ts'
 const send = (message: OwnerMessage): Promise<unknown> =>
   new Promise((sent) => process.send!(message, sent))
 
-const owner = new ClusterOwner((line) => void send({ line: cleanText(line) }))
+const owner = new ClusterOwner((line) => void send({ line: sanitizeText(line) }))
 
 /** Kills this process and its children, so that an open socket or a running image build cannot keep it alive. */
 const end = killOwnTree

@@ -1,12 +1,12 @@
 /** The operations that the owner process performs on behalf of the user's process. */
 import { z } from 'zod'
 import type { Exit, Json } from '../../../checkers/shared/fault-events.ts'
-import type { NodeWatch } from '../../backends/cluster.ts'
+import type { ExitSubscription } from '../../backends/cluster.ts'
 import { realClock, withDeadline } from '../../base/clock.ts'
 import { Interrupted, UsageError } from '../../base/errors.ts'
 import { succeeds } from '../../base/promises.ts'
 import type { Endpoint } from '../../plugin/members.ts'
-import { ContactWatch } from '../../run/contact-watch.ts'
+import { ConnectionLossGuard } from '../../run/contact-watch.ts'
 import { ManualFaults } from './faults.ts'
 import type { OwnerOperations } from './messages.ts'
 import {
@@ -23,14 +23,14 @@ const LATE_FAULT_MS = 2000
 
 export class ClusterOwner implements OwnerOperations {
   private readonly interrupt = new AbortController()
-  private readonly contact = new ContactWatch(realClock(), () => {})
+  private readonly contact = new ConnectionLossGuard(realClock(), () => {})
   private readonly ended: Exit[] = []
   /** The injections and heals that are under way. */
   private readonly changes = new Set<Promise<unknown>>()
   private opening: Promise<unknown> | undefined
   private stopping: Promise<void> | undefined
   private opened: { readonly cluster: OpenCluster; readonly faults: ManualFaults } | undefined
-  private watch: NodeWatch | undefined
+  private watch: ExitSubscription | undefined
 
   constructor(private readonly progress: (line: string) => void) {}
 

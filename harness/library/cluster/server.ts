@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { z } from 'zod'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { realClock } from '../../base/clock.ts'
 import { EnvironmentError, messageOf, UsageError } from '../../base/errors.ts'
 import { maskSecrets } from '../../base/secrets.ts'
@@ -54,7 +54,7 @@ class CallLog {
     const process = this.idle.get(name) ?? id
     this.idle.delete(name)
     if (client !== undefined) this.clients.set(id, name)
-    const event = { ...call, ...defined({ key }), process, type: 'invoke' } as const
+    const event = { ...call, ...omitUndefined({ key }), process, type: 'invoke' } as const
     this.open.set(id, event)
     this.events.push({ ...event, time: this.clock.now() })
     return id
@@ -69,7 +69,7 @@ class CallLog {
     if (client !== undefined && outcome !== 'unknown') this.idle.set(client, call.process)
     this.events.push({
       ...call,
-      ...defined(rest),
+      ...omitUndefined(rest),
       type: EVENT_TYPES[outcome],
       time: this.clock.now(),
     })

@@ -10,7 +10,7 @@ import { UsageError } from '../../base/errors.ts'
 import { BLOCKED, truncateText } from '../../judge/own-model.ts'
 import type { HistoryEvent } from '../check/read-history.ts'
 import { type AsyncMethods, argumentsToValue, recorder, wrapMethods } from '../check/recorder.ts'
-import { listThreads, nameThread, type Program, type ProgramCall } from './program.ts'
+import { formatThreadName, listThreads, type Program, type ProgramCall } from './program.ts'
 
 /** Simulates the tested object's I/O and timers. schism chooses the order in which waiting code resumes. */
 export interface Scheduler {
@@ -169,7 +169,7 @@ export class ProgramExecution {
   }
 
   private async invoke(call: ProgramCall, method: (...args: unknown[]) => unknown) {
-    const thread = nameThread(call.thread)
+    const thread = formatThreadName(call.thread)
     this.hasOverlap ||= this.hasOpenCalls
     this.open.add(call)
     this.trace.push(`${thread} calls ${formatMethodCall(call.f, call.args)}`)

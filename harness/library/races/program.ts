@@ -53,5 +53,5 @@ export const listThreads = (program: Program): readonly ProgramCall['thread'][] 
 }
 
 /** Returns the process name under which a thread appears in proofs. The calls before and after the threads belong to process 0. */
-export const nameThread = (thread: ProgramCall['thread']): string =>
+export const formatThreadName = (thread: ProgramCall['thread']): string =>
   `process ${typeof thread === 'number' ? thread : 0}`

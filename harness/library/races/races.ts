@@ -8,8 +8,8 @@ import { prepareCheck, refuseUnknownOptions } from '../check/prepare.ts'
 import { formatMethodCall, type Scheduler } from './execute.ts'
 import {
   type ArgumentGenerators,
+  formatThreadName,
   listThreads,
-  nameThread,
   type Program,
   programArbitrary,
 } from './program.ts'
@@ -214,7 +214,7 @@ const describeFailure = (failure: FailedExecution, seed: number) => {
   const threads = listThreads(program).map((thread) => {
     const calls = program.filter((call) => call.thread === thread)
     const when = typeof thread === 'number' ? '' : `, ${thread} the others`
-    return `${nameThread(thread)}${when}: ${calls.map(({ f, args }) => formatMethodCall(f, args)).join('; ')}`
+    return `${formatThreadName(thread)}${when}: ${calls.map(({ f, args }) => formatMethodCall(f, args)).join('; ')}`
   })
   const indent = (line: string): string => `  ${line}`
   const message = [

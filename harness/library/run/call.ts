@@ -5,12 +5,12 @@
 import { isAbsolute } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { conclude, exitCodeOf, exitCodes, INTERRUPTION } from '../../../results/outcome.ts'
+import { deriveConclusion, exitCodeOf, exitCodes, INTERRUPTION } from '../../../results/outcome.ts'
 import { relativePath } from '../../../results/platform.ts'
 import { UsageError } from '../../base/errors.ts'
 import { forkHelper, killTree } from '../../base/platform.ts'
 import type { RunEvent } from './events.ts'
-import type { CallEnding, MessageFromChild, MessageToChild } from './main.ts'
+import type { ChildCallOutcome, MessageFromChild, MessageToChild } from './main.ts'
 import type { CommonOptions } from './options.ts'
 import type { RunCall } from './perform.ts'
 import { type Result, RunError } from './result.ts'
@@ -51,17 +51,23 @@ const toPlainData = (name: string, data: object): unknown =>
     }),
   )
 
-const toResult = (ending: CallEnding): Result => {
+const toResult = (ending: ChildCallOutcome): Result => {
   if ('result' in ending) return ending.result
   const { failure } = ending
-  return { passed: false, ...conclude([failure]), anomalies: [], runs: [], text: failure.message }
+  return {
+    passed: false,
+    ...deriveConclusion([failure]),
+    anomalies: [],
+    runs: [],
+    text: failure.message,
+  }
 }
 
 /** Resolves when the child and the processes of its runs have all exited, because they all hold its stderr open. */
 const performInChild = async (
   request: RunCall,
   { signal, onEvent, env }: CommonOptions,
-): Promise<CallEnding> => {
+): Promise<ChildCallOutcome> => {
   const child = forkHelper(new URL('./main.js', import.meta.url), {
     env: { ...process.env, ...env },
     stdout: 'pipe',
@@ -70,7 +76,7 @@ const performInChild = async (
   const send = (message: MessageToChild): void => void child.send(message, () => {})
   const kill = (): void => killTree(child)
   const thrown: unknown[] = []
-  let ending: CallEnding | undefined
+  let ending: ChildCallOutcome | undefined
   let hasRuns = false
   let killer: NodeJS.Timeout | undefined
   const abort = (): void => {

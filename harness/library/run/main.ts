@@ -5,7 +5,7 @@
 import type { Reason } from '../../../results/outcome.ts'
 import { classifyError } from '../../base/classify-error.ts'
 import { Interrupted } from '../../base/errors.ts'
-import { cleanText, mapStrings } from '../../base/foreign-text.ts'
+import { mapStrings, sanitizeText } from '../../base/foreign-text.ts'
 import { guardOutput } from '../../base/output-guard.ts'
 import { killOwnTree } from '../../base/platform.ts'
 import { classifyUncaught } from '../../base/uncaught.ts'
@@ -15,8 +15,8 @@ import { performCall, type RunCall } from './perform.ts'
 import type { Result } from './result.ts'
 
 export type MessageToChild = RunCall | 'abort'
-export type CallEnding = { readonly result: Result } | { readonly failure: Reason }
-export type MessageFromChild = { readonly event: RunEvent } | CallEnding
+export type ChildCallOutcome = { readonly result: Result } | { readonly failure: Reason }
+export type MessageFromChild = { readonly event: RunEvent } | ChildCallOutcome
 
 guardOutput()
 
@@ -25,10 +25,10 @@ const abort = (): void => controller.abort(new Interrupted())
 
 /** Sends a message to the parent process, with secrets masked. It never rejects, because the parent may have exited. */
 const send = (message: MessageFromChild): Promise<unknown> =>
-  new Promise((sent) => process.send!(mapStrings(message, cleanText), sent))
+  new Promise((sent) => process.send!(mapStrings(message, sanitizeText), sent))
 
 /** Ends the process with its children, because a user's file may have opened a socket or started a program. */
-const endWith = (ending: CallEnding): void => void send(ending).then(killOwnTree)
+const endWith = (ending: ChildCallOutcome): void => void send(ending).then(killOwnTree)
 
 process.on('message', (message: MessageToChild) => {
   if (message === 'abort') return abort()

@@ -1,7 +1,7 @@
 /** Converts the progress of a command and its runs into events for `onEvent`. */
 import type { HistoryEvent } from '../../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../../checkers/shared/fault-events.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import type { CommandContext } from '../../commands/execution.ts'
 import type { RunEvent } from './events.ts'
 
@@ -36,7 +36,7 @@ const fromObservation = (seed: number, seen: Observation): RunEvent | undefined 
 const fromFault = (seed: number, { f, value, error }: HistoryEvent): RunEvent | undefined => {
   const record = value as FaultRecord
   if (record.phase !== 'injected' && record.phase !== 'healed') return undefined
-  const step = { seed, fault: f, evidence: record.evidence.summary, ...defined({ error }) }
+  const step = { seed, fault: f, evidence: record.evidence.summary, ...omitUndefined({ error }) }
   return record.phase === 'injected'
     ? { type: 'fault-injected', ...step, nodes: record.targets }
     : { type: 'fault-healed', ...step }

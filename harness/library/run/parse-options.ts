@@ -5,7 +5,7 @@ import {
   type OptionValue,
   parseOption,
 } from '../../../checkers/core/options.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import {
   type ParameterName,
   parameterNames,
@@ -77,7 +77,7 @@ const parserFor =
     const parsed = parseSettings(call, z.strictObject(all), given, () => all)
     const { system } = parsed as { readonly system?: z.output<typeof entrySystem> }
     const values = Object.fromEntries(names.map((name) => [name, parsed[toConfigName(name)]]))
-    const parameters = { ...defined({ promise: system?.promise }), ...defined(values) }
+    const parameters = { ...omitUndefined({ promise: system?.promise }), ...omitUndefined(values) }
     return {
       ...(parsed as z.output<z.ZodObject<Fields>>),
       parameters: parameters as Partial<RunParameters>,

@@ -1,8 +1,8 @@
 /** Performs a call with the commands that the command line uses, and makes its result. */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { defined } from '../../../results/defined.ts'
-import { conclude } from '../../../results/outcome.ts'
+import { omitUndefined } from '../../../results/defined.ts'
+import { deriveConclusion } from '../../../results/outcome.ts'
 import { DEFAULT_STORE, files } from '../../../results/store.ts'
 import { type Batch, executeBatch } from '../../commands/batch.ts'
 import type { CommandContext } from '../../commands/execution.ts'
@@ -112,7 +112,7 @@ const createContext = (settings: CommonSettings, listeners: Listeners): CommandC
   store: resolve(settings.store ?? DEFAULT_STORE),
   limits: {
     ...DEFAULT_CHECK_LIMITS,
-    ...defined({ timeoutMs: settings.checkTimeout, memoryBytes: settings.memory }),
+    ...omitUndefined({ timeoutMs: settings.checkTimeout, memoryBytes: settings.memory }),
   },
   jobs: settings.jobs,
 })
@@ -127,7 +127,7 @@ const openRecorded = async (
     findRunArgument(store, run),
     { ...changes, options },
     {
-      ...defined({ workload, plugIns, image: parameters.image }),
+      ...omitUndefined({ workload, plugIns, image: parameters.image }),
       ...(system && { system: () => system.given }),
     },
   )
@@ -141,7 +141,7 @@ const performBatch = async (batch: Batch, context: CommandContext): Promise<Resu
   return {
     ...fromRuns(summary, runs),
     ...fromRun(worst),
-    ...defined({ kept: worst?.kept }),
+    ...omitUndefined({ kept: worst?.kept }),
     text: [...(text === undefined ? [] : [text]), ...problems].join('\n'),
   }
 }
@@ -152,7 +152,7 @@ const fromRuns = (summary: CombinedConclusion, runs: Result['runs']) => {
   const hasViolation = runs.some(({ outcome }) => outcome === 'violation')
   return {
     passed: summary.outcome === 'valid',
-    ...conclude(reasons, hasViolation),
+    ...deriveConclusion(reasons, hasViolation),
     runs: runs.map(({ seed, outcome }) => ({ seed, outcome })),
   }
 }
@@ -162,7 +162,7 @@ const fromRun = (run: Pick<RunResult, 'verdict' | 'folder'> | undefined) => {
   const report = folder && join(folder, files.report)
   return {
     anomalies: verdict?.anomalies ?? [],
-    ...defined({ folder, report: report && existsSync(report) ? report : undefined }),
+    ...omitUndefined({ folder, report: report && existsSync(report) ? report : undefined }),
   }
 }
 

@@ -3,7 +3,7 @@ import type { Call } from '../../../checkers/core/history/history.ts'
 import { runStore } from '../../../workloads/testing/whole-run.ts'
 import { Refused } from '../../base/errors.ts'
 import { always, defineTest, type InputContext, idempotent } from './index.ts'
-import { catalog, judge, unused } from './testing/application.ts'
+import { catalog, failIfCalled, judge } from './testing/application.ts'
 
 describe('the actions', () => {
   const echoes = always('put', () => true)
@@ -21,11 +21,11 @@ describe('the actions', () => {
     const play = async (...planned: readonly string[]) => {
       const seen: string[] = []
       const actions = {
-        create: unused,
-        read: { input: ({ calls }: InputContext) => calls[0]?.result, run: unused },
+        create: failIfCalled,
+        read: { input: ({ calls }: InputContext) => calls[0]?.result, run: failIfCalled },
         review: {
           input: ({ calls }: InputContext) => calls.find(({ action }) => action === 'read')?.input,
-          run: unused,
+          run: failIfCalled,
         },
       }
       const calls = planned.map((f, at) => ({
@@ -65,18 +65,21 @@ test.each<[object, string]>([
   [{ invariant: {} }, 'unknown field "invariant"'],
   [{ services: 'api' }, 'services: expected a list of names, found "api"'],
   [{ actions: {} }, 'actions: expected at least one'],
-  [{ actions: { put: { input: unused } } }, 'actions.put: expected a function, or { input, run }'],
   [
-    { actions: { put: { run: unused, weight: 0 } } },
+    { actions: { put: { input: failIfCalled } } },
+    'actions.put: expected a function, or { input, run }',
+  ],
+  [
+    { actions: { put: { run: failIfCalled, weight: 0 } } },
     'actions.put.weight: expected a positive number',
   ],
-  [{ invariants: { ok: unused } }, 'invariant "ok": expected always(…), eventually(…)'],
-  [{ invariants: { put: always(unused) } }, 'an action has the same name'],
+  [{ invariants: { ok: failIfCalled } }, 'invariant "ok": expected always(…), eventually(…)'],
+  [{ invariants: { put: always(failIfCalled) } }, 'an action has the same name'],
   [{ invariants: { ok: idempotent('pot') } }, 'unknown action "pot"'],
   [{ timeLimit: 'long' }, 'timeLimit: '],
   [{ settle: '1 day' }, 'settle: '],
 ])('defineTest refuses %o', (fields, message) => {
-  expect(() => defineTest({ compose: 'c.yaml', actions: { put: unused }, ...fields })).toThrow(
-    message,
-  )
+  expect(() =>
+    defineTest({ compose: 'c.yaml', actions: { put: failIfCalled }, ...fields }),
+  ).toThrow(message)
 })

@@ -1,6 +1,6 @@
 /** The `app` that a test's functions get: it finds services by name, and decides which HTTP answers are refusals. */
 import { BrokenClient, codedMessageOf, DefiniteError, Refused } from '../../base/errors.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Endpoint } from '../../plugin/members.ts'
 import type { Target } from '../../plugin/protocol.ts'
 import type { Random } from '../../plugin/random.ts'
@@ -165,7 +165,7 @@ export class AppCall {
     const chosen = own ?? found[clientNumber % found.length]
     if (chosen === undefined) {
       const known = new Set(containers.map(({ node }) => node.service ?? node.name))
-      throw new BrokenClient(`unknown service "${service}"${suggestion(service, [...known])}`)
+      throw new BrokenClient(`unknown service "${service}"${formatDidYouMean(service, [...known])}`)
     }
     const number = port ?? chosen.port
     if (number !== undefined) return chosen.node.endpoint(number)

@@ -5,7 +5,7 @@ import { FAILED_ASSERTION, quoteValue } from '../../../checkers/data-types/invar
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { BrokenClient, DefiniteError, messageOf } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
-import { describePlaceOf } from '../../base/source-places.ts'
+import { describeErrorLocation } from '../../base/source-places.ts'
 import type { Client } from '../../plugin/client.ts'
 import type { Protocol, Target } from '../../plugin/protocol.ts'
 import { noClient } from '../../targets/no-client.ts'
@@ -55,12 +55,12 @@ const perform = async <T>(place: string, context: CallContext, work: (app: App) 
     if (isMistake(error)) {
       const hint =
         error instanceof TypeError && call.pending > 0 ? '; expected an await before it' : ''
-      throw new BrokenClient(`${place}: ${error.message}${describePlaceOf(error)}${hint}`)
+      throw new BrokenClient(`${place}: ${error.message}${describeErrorLocation(error)}${hint}`)
     }
     // `fetch` says only "fetch failed".
     if (!(error instanceof TypeError)) throw error
     const cause = error.cause === undefined ? '' : `: ${messageOf(error.cause)}`
-    throw new Error(`${error.message}${cause}${describePlaceOf(error)}`)
+    throw new Error(`${error.message}${cause}${describeErrorLocation(error)}`)
   }
 }
 

@@ -1,10 +1,10 @@
 /** Validates a test, and turns it into the parts that the engine knows: a workload, a client, and the services of a compose file. */
 import { type OptionDeclaration, parseOption } from '../../../checkers/core/options.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { parseParameter, type RunParameters } from '../../../results/run-parameters.ts'
 import { asDefinition } from '../../base/define.ts'
 import { UsageError } from '../../base/errors.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Test } from '../../plugin/test.ts'
 import { ACTIONS, createTestProtocol } from './client.ts'
 import type { TestDefinition } from './types.ts'
@@ -51,7 +51,7 @@ const expect = (isRight: boolean, place: string, expected: string, found: unknow
 const refuseUnknown = (prefix: string, given: object, known: readonly string[]): void => {
   const name = Object.keys(given).find((one) => !known.includes(one))
   if (name !== undefined)
-    throw new UsageError(`${prefix}unknown field "${name}"${suggestion(name, known)}`)
+    throw new UsageError(`${prefix}unknown field "${name}"${formatDidYouMean(name, known)}`)
 }
 
 const isRecord = (found: unknown): found is object =>
@@ -101,7 +101,7 @@ const checkInvariants = ({ actions, invariants = {} }: TestDefinition): void => 
     const unknown = invariant.actions.find((action) => !Object.hasOwn(actions, action))
     if (unknown !== undefined)
       throw new UsageError(
-        `${place}: unknown action "${unknown}"${suggestion(unknown, Object.keys(actions))}`,
+        `${place}: unknown action "${unknown}"${formatDidYouMean(unknown, Object.keys(actions))}`,
       )
   }
 }
@@ -158,7 +158,7 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
     promises: { invariants: ['invariants'] },
     options: { settle: { ...settleOption, default: settleMs || settleOption.default } },
     plan: ({ random, options }) => planTest(test, random, Number(options.settle)),
-    services: { compose: [compose].flat(), ...defined({ ...lists, name }) },
+    services: { compose: [compose].flat(), ...omitUndefined({ ...lists, name }) },
     parameters: readParameters(test),
     protocol: createTestProtocol(test),
   })

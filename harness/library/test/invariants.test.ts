@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../checkers/core/checker.ts'
 import { type EventInput, History } from '../../../checkers/core/history/history.ts'
-import { typesOf } from '../../../checkers/testing/verdicts.ts'
+import { listAnomalyTypes } from '../../../checkers/testing/verdicts.ts'
 import type { World } from '../../../workloads/testing/mutants/store.ts'
 import { Refused } from '../../base/errors.ts'
 import {
@@ -16,7 +16,7 @@ import {
   idempotent,
   linearizable,
 } from './index.ts'
-import { type Application, judge, NAME, run, unused } from './testing/application.ts'
+import { type Application, failIfCalled, judge, NAME, run } from './testing/application.ts'
 
 type Mistake = 'loses' | 'repeats' | 'repeats late' | 'applies refused' | 'repeats unknown'
 
@@ -42,7 +42,7 @@ const createQueue =
   }
 
 describe('exactlyOnce', () => {
-  const once = exactlyOnce('put', unused)
+  const once = exactlyOnce('put', failIfCalled)
 
   test('accepts unknown calls with and without an effect, older data, and numbers as text', async () => {
     const verdict = await run(once, createQueue())
@@ -136,7 +136,9 @@ describe('exactlyOnce', () => {
             ...(count > 1 ? ['duplicated'] : []),
           ]
         })
-        expect(new Set(typesOf(check(History.from(events), unlimited)))).toEqual(new Set(expected))
+        expect(new Set(listAnomalyTypes(check(History.from(events), unlimited)))).toEqual(
+          new Set(expected),
+        )
       },
     )
     fc.assert(property, { numRuns: 1000 })
@@ -159,12 +161,16 @@ describe('conserved', () => {
     }
 
   test('accepts atomic transfers, and catches a total that is wrong only for a moment', async () => {
-    expect(await judge(conserved(unused, 20), createBank(true))).toBe('valid')
-    expect(await judge(conserved(unused, 20), createBank(false))).toBe('violation: wrong-total')
+    expect(await judge(conserved(failIfCalled, 20), createBank(true))).toBe('valid')
+    expect(await judge(conserved(failIfCalled, 20), createBank(false))).toBe(
+      'violation: wrong-total',
+    )
   })
 
   test('catches a total that was wrong from the start', async () => {
-    expect(await judge(conserved(unused, 21), createBank(true))).toBe('violation: wrong-total')
+    expect(await judge(conserved(failIfCalled, 21), createBank(true))).toBe(
+      'violation: wrong-total',
+    )
   })
 
   test('proves a wrong total by the writes since the last right answer', async () => {
@@ -172,14 +178,19 @@ describe('conserved', () => {
     const act = (id: number): void => {
       if (id >= 50) total = 21
     }
-    const { anomalies } = await run(conserved(unused, 20), () => ({ act, query: () => total }))
+    const { anomalies } = await run(conserved(failIfCalled, 20), () => ({
+      act,
+      query: () => total,
+    }))
     expect(anomalies[0]!.summary).toContain('the total was 21 instead of 20')
     expect(anomalies[0]!.ops.length).toBeGreaterThanOrEqual(3)
   })
 
   test('is unknown for an answer without amounts', async () => {
     const create = () => ({ act: () => {}, query: () => [{ balance: 20 }] })
-    expect(await judge(conserved(unused, 20), create)).toMatch(/^unknown: .*expected a number/)
+    expect(await judge(conserved(failIfCalled, 20), create)).toMatch(
+      /^unknown: .*expected a number/,
+    )
   })
 })
 
@@ -248,7 +259,7 @@ describe('always', () => {
         },
       }
     }
-  const bounded = always<number, unknown, unknown>(unused, (count, { calls }) => {
+  const bounded = always<number, unknown, unknown>(failIfCalled, (count, { calls }) => {
     const acknowledged = calls.filter(({ outcome }) => outcome === 'ok').length
     return acknowledged <= count && count <= calls.length
   })
@@ -271,14 +282,19 @@ describe('always', () => {
     ['lacks a return', () => {}, /returned nothing, expected true or false/],
     ['throws', (value: unknown) => Object(value).a.b, /its check threw for 1/],
   ])('is unknown if the check %s', async (_, check, reason) => {
-    const result = await judge(always(unused, check), () => ({ act: () => {}, query: () => 1 }))
+    const result = await judge(always(failIfCalled, check), () => ({
+      act: () => {},
+      query: () => 1,
+    }))
     expect(result).toMatch(/^unknown/)
     expect(result).toMatch(reason)
   })
 
   test('is unknown if the query never succeeds, and quotes its error', async () => {
     const create = () => ({ act: () => {}, query: () => assert.fail('GET /acounts: 500') })
-    expect(await judge(always(unused), create)).toMatch(/^unknown: .*never succeeded.*acounts: 500/)
+    expect(await judge(always(failIfCalled), create)).toMatch(
+      /^unknown: .*never succeeded.*acounts: 500/,
+    )
   })
 })
 
@@ -288,20 +304,23 @@ describe('eventually and agree', () => {
       act: () => {},
       query: () => world.now() > ms,
     })
-    expect(await judge(eventually(unused), rightFrom(8000))).toBe('valid')
-    expect(await judge(eventually(unused), rightFrom(10_000))).toBe('violation: invariant')
+    expect(await judge(eventually(failIfCalled), rightFrom(8000))).toBe('valid')
+    expect(await judge(eventually(failIfCalled), rightFrom(10_000))).toBe('violation: invariant')
   })
 
   test('are unknown for an answer that flaps, or that is null as for 404', async () => {
     for (const first of [0, 1]) {
       let asked = first
       expect(
-        await judge(eventually(unused), () => ({ act: () => {}, query: () => asked++ % 2 === 0 })),
+        await judge(eventually(failIfCalled), () => ({
+          act: () => {},
+          query: () => asked++ % 2 === 0,
+        })),
       ).toMatch(/^unknown: .*had not settled/)
     }
-    expect(await judge(eventually(unused), () => ({ act: () => {}, query: () => null }))).toMatch(
-      /^unknown: .*returned null/,
-    )
+    expect(
+      await judge(eventually(failIfCalled), () => ({ act: () => {}, query: () => null })),
+    ).toMatch(/^unknown: .*returned null/)
   })
 
   test('a query may return nothing if it makes assertions', async () => {
@@ -312,7 +331,7 @@ describe('eventually and agree', () => {
 
   test('agree names the first difference, and is not tested by two empty sources', async () => {
     const returning = (answer: unknown) => () => ({ act: () => {}, query: () => answer })
-    const both = agree(unused, unused)
+    const both = agree(failIfCalled, failIfCalled)
     expect(
       await judge(
         both,
@@ -368,7 +387,7 @@ describe('linearizable', () => {
 })
 
 test('a query that returns nothing proves nothing, whatever its check accepts', async () => {
-  const lenient = always(unused, (count) => !(Number(count) > 5))
+  const lenient = always(failIfCalled, (count) => !(Number(count) > 5))
   const verdict = await run(lenient, () => ({ act: () => {}, query: () => null }))
   expect(verdict.outcome).toBe('unknown')
   expect(verdict.reasons[0]!.message).toContain('only null or undefined')

@@ -2,7 +2,7 @@
 
 import type { Operation } from '../../../checkers/core/history/history.ts'
 import { copyValue, formatValue } from '../../../checkers/core/js-values.ts'
-import { NotInModel } from '../../../checkers/core/model.ts'
+import { UnsupportedOperationError } from '../../../checkers/core/model.ts'
 import { createLinearizableActionsChecker } from '../../../checkers/data-types/invariants/actions.ts'
 import { quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
 import {
@@ -21,7 +21,7 @@ import {
   listMissingEffects,
 } from '../../../checkers/data-types/invariants/effects.ts'
 import { messageOf, UsageError } from '../../base/errors.ts'
-import { describePlaceOf } from '../../base/source-places.ts'
+import { describeErrorLocation } from '../../base/source-places.ts'
 import { adaptModel, type Model, type ModelCall } from '../../judge/own-model.ts'
 import { describeAssertion, isAssertionError } from './client.ts'
 import type { Invariant, Query } from './types.ts'
@@ -59,15 +59,15 @@ const toCondition =
       result = check(copyValue(value) as never, context)
     } catch (error) {
       if (isAssertionError(error)) return describeAssertion(error)
-      throw new NotInModel(
-        `its check threw for ${quoteValue(value)}: ${messageOf(error)}${describePlaceOf(error)}`,
+      throw new UnsupportedOperationError(
+        `its check threw for ${quoteValue(value)}: ${messageOf(error)}${describeErrorLocation(error)}`,
       )
     }
     if (result === false) return 'the invariant is false'
     if (result === true || (result === undefined && hasAssertions(check))) return undefined
     if (result instanceof Promise) result.catch(() => {})
     const found = result instanceof Promise ? 'a promise' : quoteValue(result)
-    throw new NotInModel(`it returned ${found}, expected true or false`)
+    throw new UnsupportedOperationError(`it returned ${found}, expected true or false`)
   }
 
 const requireType = (place: string, found: unknown, ...types: readonly string[]): void => {
@@ -92,7 +92,9 @@ const toKeyedAction = (place: string, action: string, keyOf: KeyOf = (input) => 
     keyOf: (input) => {
       const key = keyOf(input as never)
       if (key !== undefined) return key
-      throw new NotInModel(`its key function returned nothing for ${quoteValue(input)}`)
+      throw new UnsupportedOperationError(
+        `its key function returned nothing for ${quoteValue(input)}`,
+      )
     },
   }
   return keyed

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { files, listRuns } from '../../../results/store.ts'
-import { installShop, runInShop, SCHISM, SHOP_MISTAKES } from '../../testing/shop.ts'
+import { installShop, runInShop, SCHISM, SHOP_SEEDED_BUGS } from '../../testing/shop.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'schism-shop-'))
 beforeAll(() => installShop(folder))
@@ -23,7 +23,7 @@ test('the test file has at most 60 lines', () => {
 })
 
 // The tutorial hunts the last mistake.
-test.each(SHOP_MISTAKES.slice(0, -1))(
+test.each(SHOP_SEEDED_BUGS.slice(0, -1))(
   'a hunt finds that $bug breaks the invariant that $invariant',
   async ({ bug, invariant }) => {
     // With one job, the runs come in the same order on every machine. The budget only allows for a slow one.
@@ -42,7 +42,7 @@ test.each(SHOP_MISTAKES.slice(0, -1))(
 )
 
 test('the correct shop passes the same faults, replays byte for byte, and can be checked again', async () => {
-  const faults = SHOP_MISTAKES.map(({ fault }) => fault).join()
+  const faults = SHOP_SEEDED_BUGS.map(({ fault }) => fault).join()
   const { stdout, all } = await schism('none', `test ${SHORT} --faults ${faults} -o settle=3s`)
   expect(stdout, all).toMatch(/^VALID .* kept 5 invariants/)
   const history = readLatestHistory()

@@ -1,7 +1,7 @@
 /** The workload of a test: it draws calls of the actions and queries, and asks the final queries until the system has settled. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Call, HistoryEvent, Operation } from '../../../checkers/core/history/history.ts'
-import { NotInModel } from '../../../checkers/core/model.ts'
+import { UnsupportedOperationError } from '../../../checkers/core/model.ts'
 import { createActionsChecker } from '../../../checkers/data-types/invariants/actions.ts'
 import { type ActionCall, toActionCall } from '../../../checkers/data-types/invariants/calls.ts'
 import {
@@ -12,7 +12,7 @@ import {
 import { createStatsChecker } from '../../../checkers/run/stats.ts'
 import { INVARIANT_PREFIX } from '../../../results/outcome.ts'
 import { milliseconds } from '../../base/clock.ts'
-import { catchMessages, DefiniteError, messageOf, UsageError } from '../../base/errors.ts'
+import { collectErrorMessages, DefiniteError, messageOf, UsageError } from '../../base/errors.ts'
 import type { Generator } from '../../plugin/generator.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Plan } from '../../plugin/workload.ts'
@@ -159,7 +159,7 @@ const needsAnswer = (
     return measureUnchangedMs(answers, (value) => progress(value, actions)) < settleMs
   } catch (error) {
     // The checker reports why the answer cannot be judged.
-    if (error instanceof NotInModel) return false
+    if (error instanceof UnsupportedOperationError) return false
     throw error
   }
 }
@@ -219,7 +219,9 @@ const readsCalls = ({ input }: Source, random: Random): boolean => {
       hasRead = true
       return []
     }
-    catchMessages(() => input(Object.defineProperty(context, 'calls', { get }) as InputContext))
+    collectErrorMessages(() =>
+      input(Object.defineProperty(context, 'calls', { get }) as InputContext),
+    )
   }
   return hasRead
 }
@@ -259,7 +261,7 @@ const couldDraw = (
   if (wanted.length === 0) return true
   for (let id = 1; id <= DRAWS_PER_CALL * (calls.length + 1); id++) {
     let drawn: unknown
-    catchMessages(() => {
+    collectErrorMessages(() => {
       drawn = source.input({ id, random: random.fork(`trial ${id}`), calls })
     })
     if (listLeaves(drawn).some((leaf) => wanted.includes(leaf))) return true

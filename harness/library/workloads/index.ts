@@ -1,7 +1,7 @@
 /** `schism/workloads`: the built-in workloads, as parts of a user's own. */
 import { listPlugInNames, loadPlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { WorkloadName } from '../../plugin/names.ts'
 import type { Workload } from '../../plugin/workload.ts'
 
@@ -32,6 +32,6 @@ export type { WorkloadName }
 export const loadWorkload = async (name: WorkloadName): Promise<Workload> => {
   const workload = await loadPlugIn('workloads', name)
   if (workload !== undefined) return workload
-  const hint = suggestion(String(name), listPlugInNames('workloads'))
+  const hint = formatDidYouMean(String(name), listPlugInNames('workloads'))
   throw new UsageError(`unknown workload ${JSON.stringify(name)}${hint}`)
 }

@@ -8,7 +8,7 @@ export const EVENT_PEER = '$peer'
 /** The targets of the fault that was injected last. */
 export const LAST_TARGETS = '$last'
 
-export const mentions = (plan: Json, placeholder: string): boolean =>
+export const containsPlaceholder = (plan: Json, placeholder: string): boolean =>
   JSON.stringify(plan).includes(JSON.stringify(placeholder))
 
 /** Replaces the placeholders in a plan. Those for which the event has no node stay. */

@@ -5,18 +5,18 @@
 import type { z } from 'zod'
 import type { PlannedEpisode, QuietWindow, Schedule, Trigger } from '../../../results/schedule.ts'
 import { UsageError } from '../../base/errors.ts'
-import { checkAll, UsageErrors } from '../../base/input-errors.ts'
+import { runAllValidations, UsageErrors } from '../../base/input-errors.ts'
 import { findPatternProblem } from '../../base/patterns.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import {
+  containsPlaceholder,
   EVENT_NODE,
   EVENT_PEER,
   fillEventNodes,
   fillLastTargets,
   LAST_TARGETS,
-  mentions,
 } from './aim.ts'
 import { belongsTo, describeUnknownTarget } from './targets.ts'
 import {
@@ -61,8 +61,8 @@ export const checkSchedule = (
     () => checkTimes(source, planned, schedule.quiet ?? [], context),
     () => checkOverlaps(source, planned),
   ]
-  checkAll([...planned.flatMap(checkEpisode), ...(hasTriggers ? [] : checkWhole)])
-  if (hasTriggers) checkAll(checkWhole)
+  runAllValidations([...planned.flatMap(checkEpisode), ...(hasTriggers ? [] : checkWhole)])
+  if (hasTriggers) runAllValidations(checkWhole)
   return { ...schedule, episodes }
 }
 
@@ -73,8 +73,11 @@ const checkEpisodePlan = (
   context: ScheduleContext,
 ): PlannedEpisode['plan'] => {
   const { plan, aim } = episode
-  const used = [EVENT_NODE, EVENT_PEER].filter((placeholder) => mentions(plan, placeholder))
-  if (used.length === 0 && !mentions(plan, LAST_TARGETS)) return checkPlan(where, episode, context)
+  const used = [EVENT_NODE, EVENT_PEER].filter((placeholder) =>
+    containsPlaceholder(plan, placeholder),
+  )
+  if (used.length === 0 && !containsPlaceholder(plan, LAST_TARGETS))
+    return checkPlan(where, episode, context)
   const on = aim !== undefined && 'on' in aim ? aim.on : ''
   const kinds = ['send', 'receive', ...(used.includes(EVENT_PEER) ? [] : ['log', 'leader-change'])]
   if (used.length > 0 && !kinds.includes(on))
@@ -99,7 +102,7 @@ export const checkPlan = (
   const fault = faults.get(name)
   if (fault === undefined)
     throw new UsageError(
-      `${where}.fault: unknown fault ${JSON.stringify(name)}${suggestion(name, [...faults.keys()])}`,
+      `${where}.fault: unknown fault ${JSON.stringify(name)}${formatDidYouMean(name, [...faults.keys()])}`,
     )
   const parsed = fault.schema.safeParse(plan)
   if (!parsed.success) throw new UsageErrors(formatIssues(parsed.error, [where, 'plan']))

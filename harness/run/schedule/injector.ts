@@ -10,7 +10,7 @@ import { pluralize } from '../../../checkers/shared/format.ts'
 import type { ExecutedEpisode, FiredTrigger, Schedule, Trigger } from '../../../results/schedule.ts'
 import { seconds, sleep } from '../../base/clock.ts'
 import { EnvironmentError, FaultWithoutEffect, messageOf } from '../../base/errors.ts'
-import { EVENT_PEER, mentions } from './aim.ts'
+import { containsPlaceholder, EVENT_PEER } from './aim.ts'
 import { type ActiveEpisode, EpisodeRunner, type EpisodeRunnerOptions } from './performer.ts'
 import { findAwaitedEpisode, isBefore, startsWhenPreviousEnds } from './times.ts'
 import { describeTrigger, type Triggers } from './triggers.ts'
@@ -255,7 +255,7 @@ export class Injector {
       if (!signal.aborted) this.recordMissed(number, aim, 'in time')
       return false
     }
-    if (mentions(plan, EVENT_PEER) && !(await this.isRunningNode(event.peer))) {
+    if (containsPlaceholder(plan, EVENT_PEER) && !(await this.isRunningNode(event.peer))) {
       this.recordSkipped(number, `the other end of the message, ${event.peer}, is no running node`)
       return false
     }

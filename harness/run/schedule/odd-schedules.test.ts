@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
-import { inheritedNames, oddEdits, withEdits } from '../../../checkers/testing/odd-values.ts'
+import { edgeCaseEdits, inheritedNames, withEdits } from '../../../checkers/testing/odd-values.ts'
 import { assertWithCoverage, propertyRuns } from '../../../checkers/testing/runs.ts'
 import { loadPlugIns } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
@@ -39,14 +39,19 @@ test('a randomly corrupted schedule is either accepted or refused with an error 
   )
   let refused = 0
   assertWithCoverage(
-    fc.property(fc.constantFrom(...plain), fc.nat(9), oddEdits(), ([name, fault], nth, edits) => {
-      const episode = { for: 1, fault: name, plan: fault.plan(topology, random(nth), nth) }
-      const episodes = [
-        { ...episode, name: 'first', at: 1, until: { on: 'log', pattern: 'a', node: 'n1' } },
-        { ...episode, when: { on: 'healed', episode: 'first', plus: 1 } },
-      ]
-      if (findRefusal(JSON.stringify(withEdits({ episodes }, edits))) !== undefined) refused++
-    }),
+    fc.property(
+      fc.constantFrom(...plain),
+      fc.nat(9),
+      edgeCaseEdits(),
+      ([name, fault], nth, edits) => {
+        const episode = { for: 1, fault: name, plan: fault.plan(topology, random(nth), nth) }
+        const episodes = [
+          { ...episode, name: 'first', at: 1, until: { on: 'log', pattern: 'a', node: 'n1' } },
+          { ...episode, when: { on: 'healed', episode: 'first', plus: 1 } },
+        ]
+        if (findRefusal(JSON.stringify(withEdits({ episodes }, edits))) !== undefined) refused++
+      },
+    ),
     { numRuns: propertyRuns(60) },
     () => expect(refused).toBeGreaterThan(0),
   )

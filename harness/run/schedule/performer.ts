@@ -3,7 +3,7 @@
  * schedule.
  */
 import type { Evidence, Json } from '../../../checkers/shared/fault-events.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import type {
   ExecutedEpisode,
   FiredTrigger,
@@ -16,7 +16,7 @@ import type { Recorder } from '../../base/recorder.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import type { Fault, Injection } from '../../plugin/fault.ts'
 import type { Random } from '../../plugin/random.ts'
-import { fillEventNodes, fillLastTargets, LAST_TARGETS, mentions } from './aim.ts'
+import { containsPlaceholder, fillEventNodes, fillLastTargets, LAST_TARGETS } from './aim.ts'
 import { roundSeconds } from './times.ts'
 import { describeFiredTrigger } from './triggers.ts'
 
@@ -114,7 +114,7 @@ export class EpisodeRunner {
     const { clock, recorder, random } = this.options
     const { fault: name, plan: planned, aim } = this.episode(number)
     // The last fault may still wait for its leader.
-    const last = mentions(planned, LAST_TARGETS) ? await this.lastTargets : undefined
+    const last = containsPlaceholder(planned, LAST_TARGETS) ? await this.lastTargets : undefined
     const placed = last ? fillLastTargets(planned, last) : planned
     const plan = event === undefined ? placed : fillEventNodes(placed, event)
     this.plans.set(number, plan)
@@ -124,7 +124,7 @@ export class EpisodeRunner {
       phase: 'inject',
       episode: number,
       planned: plan,
-      ...defined({ harm: fault.harm }),
+      ...omitUndefined({ harm: fault.harm }),
     })
     const startedAt = clock.now()
     this.active.add(number)
@@ -168,7 +168,7 @@ export class EpisodeRunner {
     return {
       number,
       startedAt,
-      ...defined({ injection, event }),
+      ...omitUndefined({ injection, event }),
       installMs,
       evidence,
     }
@@ -293,7 +293,7 @@ export class EpisodeRunner {
       at,
       for: roundSeconds(roundSeconds((begun - this.start) / 1e9) - at),
       plan: resolvePlan(this.plans.get(number)!, injection, faults.get(fault)!),
-      ...defined({ event }),
+      ...omitUndefined({ event }),
       targets: [...targets],
       done,
       installMs,

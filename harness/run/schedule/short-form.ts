@@ -6,7 +6,7 @@ import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import { CLIENTS } from '../../plugin/capabilities/traffic.ts'
 import type { Fault, FaultPlace } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
@@ -53,7 +53,9 @@ const parsePlace = (text: string, topology: Topology, place: string): FaultPlace
   const known = [...new Set(listEndpoints(topology).map(({ name, service = name }) => service))]
   const wrong = links.flatMap(({ from, to }) => (isEnd(from) ? [to] : isEnd(to) ? [from] : []))
   const name = wrong[0] ?? text
-  throw new UsageError(`${place}: unknown node or service "${name}"${suggestion(name, known)}`)
+  throw new UsageError(
+    `${place}: unknown node or service "${name}"${formatDidYouMean(name, known)}`,
+  )
 }
 
 const describePlace = (fault: Fault, where: FaultPlace, topology: Topology, place: string) => {

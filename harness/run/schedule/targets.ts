@@ -7,7 +7,7 @@
 import { z } from 'zod'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { Schedule } from '../../../results/schedule.ts'
-import { waitsFor } from '../../backends/needs.ts'
+import { hasTriggerOfKind } from '../../backends/needs.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
@@ -209,7 +209,8 @@ const namesLeader = (plan: Json): boolean =>
 
 /** Whether a schedule must know the leader. */
 export const aimsAtLeader = (schedule: Schedule): boolean =>
-  waitsFor(schedule, 'leader-change') || schedule.episodes.some(({ plan }) => namesLeader(plan))
+  hasTriggerOfKind(schedule, 'leader-change') ||
+  schedule.episodes.some(({ plan }) => namesLeader(plan))
 
 /** Error for an unknown target, in one line that lists the known ones. */
 export const describeUnknownTarget = (unknownName: string, topology: Topology): string => {

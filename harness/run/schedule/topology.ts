@@ -1,7 +1,7 @@
 /** Describes a system's cluster to fault planners. */
 
 import { backendTraits } from '../../../results/backends.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { readVersions } from '../../backends/shared/versions.ts'
 import { JOB_ROLE, type Member } from '../../plugin/members.ts'
@@ -16,7 +16,7 @@ export const buildTopology = (system: System, nodes: number, version?: string): 
   const initial = members.map(({ name }) => name).map(readVersions(system, members, version))
   return {
     members,
-    ...defined({ helpers, dependencies }),
+    ...omitUndefined({ helpers, dependencies }),
     hasPrimaries: system.primaries !== undefined,
     hasMembership: system.membership !== undefined,
     ...(system.hasMaelstromFaults && { hasMaelstromFaults: true }),

@@ -12,15 +12,15 @@
  */
 import {
   type Conclusion,
-  conclude,
-  concludeWith,
+  conclusionFromReason,
+  deriveConclusion,
   outcomeOfReason,
   type Reason,
   VALID,
 } from '../../../results/outcome.ts'
 import {
   countRunsNeeded,
-  describeAbsence,
+  describeNotReproduced,
   ERROR_RATE,
   type ViolationCount,
 } from '../../../results/sequential-test.ts'
@@ -84,7 +84,7 @@ export const bisect = async <Build>(options: BisectOptions<Build>): Promise<Bise
     )
     // A build counts as good only after enough runs that had a verdict.
     const state = violations > 0 ? 'bad' : runs >= limit.runs ? 'good' : 'skipped'
-    const absence = rate ? describeAbsence(runs, rate) : `not seen in ${runs} runs`
+    const absence = rate ? describeNotReproduced(runs, rate) : `not seen in ${runs} runs`
     const says =
       violations > 0
         ? `seen in ${violations} of ${runs} runs`
@@ -141,8 +141,8 @@ export const concludeBisection = (bisection: Bisection<unknown>, message: string
   if (bisection.result === 'found' && bisection.firstBad.length === 1) return VALID
   // If even the newest build cannot be run, the cause is not in the builds.
   const { reason } = bisection.steps[0]!
-  if (reason !== undefined && outcomeOfReason(reason) === 'error') return conclude([reason])
-  return concludeWith(
+  if (reason !== undefined && outcomeOfReason(reason) === 'error') return deriveConclusion([reason])
+  return conclusionFromReason(
     bisection.result === 'not-reproduced' ? 'not-reproduced' : 'undecided',
     message,
   )

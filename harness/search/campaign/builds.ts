@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto'
 import { realpathSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import { isInside, relativePath } from '../../../results/platform.ts'
 import type { RunSpec } from '../../../results/run.ts'
@@ -116,10 +116,10 @@ const makeJob = async ({ version, image, commit }: Build, options: BuildOptions)
     return {
       spec: await withRelativePaths(spec),
       keep,
-      commit: { hash: commit, ...defined({ build: options.build }) },
+      commit: { hash: commit, ...omitUndefined({ build: options.build }) },
     }
   const { systemVersion: _, image: __, ...plain } = spec
-  return { spec: { ...plain, ...defined({ image, systemVersion: version }) }, keep }
+  return { spec: { ...plain, ...omitUndefined({ image, systemVersion: version }) }, keep }
 }
 
 /** Makes paths into the user's repository relative, so that they resolve inside the checkout of the tested commit. */
@@ -130,7 +130,7 @@ const withRelativePaths = async (spec: RunSpec): Promise<RunSpec> => {
   const { userSystem, workloadFile, plugIns } = spec
   return {
     ...spec,
-    ...defined({
+    ...omitUndefined({
       userSystem: userSystem && mapPaths(userSystem, move),
       workloadFile: workloadFile && move(workloadFile),
       plugIns: plugIns?.map(move),

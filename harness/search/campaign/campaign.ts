@@ -9,15 +9,15 @@ import {
   type CampaignFinding,
   type CampaignRecord,
 } from '../../../results/campaign.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import type { Reason } from '../../../results/outcome.ts'
 import { describeRuleCoverage } from '../../../results/report/rules.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { writeAtomically } from '../../../results/store.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { wallTime } from '../../base/clock.ts'
-import { catchMessages, UsageError } from '../../base/errors.ts'
-import { oneAtATime } from '../../base/promises.ts'
+import { collectErrorMessages, UsageError } from '../../base/errors.ts'
+import { createSerialQueue } from '../../base/promises.ts'
 import { describeRun, type RunResult } from '../../executor/executor.ts'
 import { reproduces } from '../../executor/reproduction.ts'
 import type { CombinedConclusion } from '../../judge/conclusions.ts'
@@ -72,7 +72,7 @@ export class Campaign {
   private readonly trying = new Map<object, string>()
   /** Findings whose minimized run is impossible in the current configuration. */
   private readonly impossible = new Set<CampaignFinding>()
-  private readonly inTurn = oneAtATime()
+  private readonly inTurn = createSerialQueue()
   private waiting = 0
   private turns = 0
   private saveFailure: string | undefined
@@ -232,13 +232,13 @@ export class Campaign {
         ...spec,
         system,
         backend,
-        ...defined({ userSystem, variables, plugIns, promise, systemVersion, image }),
+        ...omitUndefined({ userSystem, variables, plugIns, promise, systemVersion, image }),
         options: { ...Object.fromEntries(drawn), ...hunt.options },
         seed: seed ?? record.nextSeed++,
       }
       // The record is untrusted input: it may come from the cache of a CI job, for example.
       const { workload, schedule } = spec
-      const code = listExternalCode(defined({ workload, schedule }))
+      const code = listExternalCode(omitUndefined({ workload, schedule }))
       requireTrust(CAMPAIGN_FILE, [...code, ...listTextOptions(request, catalog, hunt.options)], {})
       return planRun(request, catalog)
     } catch (error) {
@@ -294,7 +294,7 @@ export class Campaign {
     })
     addTimelinePoint(record)
     record.runsAnHour = measureRunsPerHour(record, this.earlier.tookMs)
-    const [failure] = catchMessages(() =>
+    const [failure] = collectErrorMessages(() =>
       writeAtomically(folder, CAMPAIGN_FILE, JSON.stringify(record)),
     )
     if (failure !== undefined && failure !== this.saveFailure) warn(failure)

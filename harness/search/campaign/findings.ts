@@ -14,7 +14,11 @@
 import type { CampaignFinding } from '../../../results/campaign.ts'
 import type { FindingPlan } from '../../../results/finding.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import { countRunsNeeded, describeAbsence, ERROR_RATE } from '../../../results/sequential-test.ts'
+import {
+  countRunsNeeded,
+  describeNotReproduced,
+  ERROR_RATE,
+} from '../../../results/sequential-test.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { wallTime } from '../../base/clock.ts'
 import type { Finding } from '../minimize/finding.ts'
@@ -176,7 +180,7 @@ export class FindingTracker {
     const { needed, isTest } = planTest(finding)
     if (finding.state !== 'open' || misses === 0) return
     const absence = isTest
-      ? describeAbsence(misses, repeats)
+      ? describeNotReproduced(misses, repeats)
       : `not seen with its seeds or in ${misses} more runs`
     if (misses < needed || open > 0) {
       finding.says = `${absence}; ${needed} runs would close it`

@@ -1,6 +1,6 @@
 /** Starts, continues and describes the record of a campaign. */
 import { type CampaignRecord, readCampaign } from '../../../results/campaign.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import { parameterNames, toOptionName } from '../../../results/run-parameters.ts'
 import { wallTime } from '../../base/clock.ts'
@@ -25,7 +25,7 @@ export const describeConfiguration = (
     const value = name === 'seed' ? undefined : hunt[name]
     return value === undefined ? [] : [[toOptionName(name), String(value)]]
   })
-  const short = Object.entries({ ...files, ...defined({ commit }) }).map(([name, digest]) => [
+  const short = Object.entries({ ...files, ...omitUndefined({ commit }) }).map(([name, digest]) => [
     name,
     digest.slice(0, 10),
   ])

@@ -111,7 +111,7 @@ class ScheduleBuilder {
 }
 
 /**
- * Durations for `generateStrikeSchedule` in the simulation, s: the link, disk or clock fault, each node stop, and the gaps between
+ * Durations for `generateDegradeAndStopSchedule` in the simulation, s: the link, disk or clock fault, each node stop, and the gaps between
  * them.
  */
 const DEGRADED_S = { from: 0.2, to: 2 }
@@ -126,7 +126,7 @@ const MAX_STOPS = 3
  *
  * Many bugs appear only if a node fails while it is ahead of the others or behind them.
  */
-export const generateStrikeSchedule = (request: SameTargetScheduleRequest): Schedule => {
+export const generateDegradeAndStopSchedule = (request: SameTargetScheduleRequest): Schedule => {
   const { topology, timeLimitS, random } = request
   const chance = random.fork('strikes')
   const builder = new ScheduleBuilder(request, chance)
@@ -149,7 +149,7 @@ export const generateStrikeSchedule = (request: SameTargetScheduleRequest): Sche
 }
 
 /**
- * Durations for `generateRelaySchedule` in the simulation, s: how long a minority is unavailable, and how near its return another node
+ * Durations for `generateQuorumShiftSchedule` in the simulation, s: how long a minority is unavailable, and how near its return another node
  * stops.
  */
 const UNAVAILABLE_S = { from: 0.1, to: 2 }
@@ -169,7 +169,7 @@ const UNAVAILABLE_PLANS: Readonly<Record<string, (targets: readonly string[]) =>
  * For example, n1 is isolated while n2 and n3 acknowledge a write. Then n1 returns, n3 is isolated, and n2 loses power. If
  * n2 had not synced the write, the new quorum of n1 and n2 does not have it.
  */
-export const generateRelaySchedule = (request: SameTargetScheduleRequest): Schedule => {
+export const generateQuorumShiftSchedule = (request: SameTargetScheduleRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request
   const chance = random.fork('relays')
   const builder = new ScheduleBuilder(request, chance)
@@ -199,7 +199,7 @@ export const generateRelaySchedule = (request: SameTargetScheduleRequest): Sched
   return builder.schedule
 }
 
-/** How long `generateFlickerSchedule` keeps a node's links down, and then up, in the simulation; s. */
+/** How long `generateLinkFlapSchedule` keeps a node's links down, and then up, in the simulation; s. */
 const FLICKER_S = { from: 0.03, to: 0.15 }
 const MAX_FLICKERS = 4
 
@@ -208,7 +208,7 @@ const MAX_FLICKERS = 4
  * messages are lost while later ones arrive. Often the node then stops before it can resend them. In some rounds all nodes
  * restart first, so that the links fail while they reconnect.
  */
-export const generateFlickerSchedule = (request: SameTargetScheduleRequest): Schedule => {
+export const generateLinkFlapSchedule = (request: SameTargetScheduleRequest): Schedule => {
   const { faults, topology, timeLimitS, random } = request
   const chance = random.fork('flickers')
   const builder = new ScheduleBuilder(request, chance)

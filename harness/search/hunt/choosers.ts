@@ -6,7 +6,7 @@ import { backends } from '../../backends/index.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { listSweptFaults, Sweep } from '../sweep/sweep.ts'
-import { drawRun, type Hunt, hasOwnSchedule } from './draw.ts'
+import { drawRun, type Hunt, hasUserSchedule } from './draw.ts'
 import { FocusChooser } from './focus.ts'
 import { CoverageGuide } from './guide.ts'
 import { isReplicated } from './knowledge.ts'
@@ -95,7 +95,7 @@ export const createGuidedChooser = (
   catalog: Catalog,
   isTimeLimitOpen = false,
 ): RunChooser => {
-  if (hasOwnSchedule(hunt)) return createSeedOrderChooser(hunt, state, catalog)
+  if (hasUserSchedule(hunt)) return createSeedOrderChooser(hunt, state, catalog)
   if (!backends[hunt.backend].isInMemory) {
     const guide = new CoverageGuide(hunt, catalog, isTimeLimitOpen)
     if (state.guide) guide.restore(state.guide)

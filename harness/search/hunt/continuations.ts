@@ -17,14 +17,14 @@ import { random } from '../../base/random.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import { planRun } from '../../run/plan.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
-import { Agenda, type Task } from '../sweep/agenda.ts'
+import { SweepQueue, type Task } from '../sweep/agenda.ts'
 import { findEndOfFaults, toEpisode, toPlannedCall } from '../sweep/script.ts'
 import { listSweptFaults } from '../sweep/sweep.ts'
 import type { Hunt } from './draw.ts'
 import { isReplicated } from './knowledge.ts'
-import { type Moment, RareMoments } from './moments.ts'
+import { RareEventFinder, type RecordedEventPoint } from './moments.ts'
 import { generateRoundAt, type RoundsRequest } from './rounds.ts'
-import { planOneOf, span } from './scenarios.ts'
+import { planOneOf, toEpisodeTimes } from './scenarios.ts'
 import { withoutConflicts } from './schedules.ts'
 import type { RunChooser } from './search.ts'
 
@@ -47,7 +47,7 @@ const BURST = { calls: 10, gapS: 0.02 }
 type Strike = { readonly way: string; readonly episodes: readonly PlannedEpisode[] }
 
 const listPointStrikes = (
-  { recording, at, node }: Moment,
+  { recording, at, node }: RecordedEventPoint,
   faults: ReadonlyMap<string, Fault>,
   request: RoundsRequest,
 ): readonly Strike[] => {
@@ -68,7 +68,7 @@ const listPointStrikes = (
     // A recovery may leave damage that only the next one meets.
     const again = point.at + point.for + 1.5 * failoverS + BURST.calls * BURST.gapS
     const restart = planOneOf(['kill'], chance.pick([[node], 'all']), request)
-    const second = restart.map((one) => ({ ...span(again, again + 0.1), ...one }))
+    const second = restart.map((one) => ({ ...toEpisodeTimes(again, again + 0.1), ...one }))
     return {
       way: 'with a fault just there',
       episodes: [toEpisode(point), ...(point.unit === 'crash state' ? second : [])],
@@ -77,10 +77,14 @@ const listPointStrikes = (
 }
 
 /** @param isAlone whether the node is slow and isolated meanwhile. Then no other node can repair what it loses */
-const planRestart = ({ at, node }: Moment, request: RoundsRequest, isAlone: boolean): Strike => {
+const planRestart = (
+  { at, node }: RecordedEventPoint,
+  request: RoundsRequest,
+  isAlone: boolean,
+): Strike => {
   const [start, crash] = [Math.floor(100 * at - 1) / 100, at + WORK_S]
   const plan = (names: readonly string[], targets: Json, from: number, to: number) =>
-    planOneOf(names, targets, request).map((one) => ({ ...span(from, to), ...one }))
+    planOneOf(names, targets, request).map((one) => ({ ...toEpisodeTimes(from, to), ...one }))
   const restart = plan(['lose-unsynced'], isAlone ? [node] : 'all', crash, crash + 0.1)
   const before = [
     ...plan(['partition'], [node], start, crash + 0.1),
@@ -94,7 +98,7 @@ const planRestart = ({ at, node }: Moment, request: RoundsRequest, isAlone: bool
 
 /** Keeps the episodes that have begun at the moment. One that conflicts with the strike ends before it. */
 const cutEpisodes = (
-  { run, at: momentS }: Moment,
+  { run, at: momentS }: RecordedEventPoint,
   strike: readonly PlannedEpisode[],
   catalog: Catalog,
 ): readonly PlannedEpisode[] =>
@@ -115,7 +119,7 @@ const cutEpisodes = (
 
 /** The run's later calls keep their order, and move into bursts: at the moment, around each fault, and after each failover. */
 const planCalls = (
-  { recording: { calls }, at: momentS }: Moment,
+  { recording: { calls }, at: momentS }: RecordedEventPoint,
   strike: readonly PlannedEpisode[],
   failoverS: number,
 ): readonly PlannedCall[] => {
@@ -140,7 +144,7 @@ const planCalls = (
 
 /** Plans the continuations of a moment. It leaves out those that the faults before the moment do not allow. */
 export const planContinuations = (
-  moment: Moment,
+  moment: RecordedEventPoint,
   request: RoundsRequest,
   { hunt, catalog }: { readonly hunt: Hunt; readonly catalog: Catalog },
 ): readonly { readonly way: string; readonly run: RunRecord }[] => {
@@ -177,8 +181,8 @@ export const withContinuations = (others: RunChooser, hunt: Hunt, catalog: Catal
   const isPossible =
     listSweptFaults(hunt, catalog).size > 0 && isReplicated(hunt, catalog.systems.get(hunt.system)!)
   if (describeRun === undefined || !isPossible) return others
-  const moments = new RareMoments()
-  const agenda = new Agenda()
+  const moments = new RareEventFinder()
+  const agenda = new SweepQueue()
   const running = new Map<RunRecord, Task>()
   let runsToWait = FULL_RUNS.first
   const addMoment = (seed: number): void => {

@@ -130,7 +130,7 @@ const FEW_RUNS = 30
 const RECENT_SHARE = 1 / 3
 
 /** Says whether a hunt without a violation is likely to gain from more time. */
-export const describeProspects = ({ runs, lastNew, sweep }: Coverage): string => {
+export const describeHuntSaturation = ({ runs, lastNew, sweep }: Coverage): string => {
   const left = sweep.reduce((sum, unit) => sum + unit.left, 0)
   const stale = runs.length - lastNew
   const reasons = [

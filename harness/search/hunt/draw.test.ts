@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
 import { loadCatalog } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
-import { drawOptions, type Hunt } from './draw.ts'
+import { chooseRandomOptions, type Hunt } from './draw.ts'
 
 const catalog = await loadCatalog()
 
 const listDrawn = (system: string, workload: string, name: string, more: Partial<Hunt> = {}) => {
   const hunt: Hunt = { system, backend: 'sim', options: {}, timeLimitS: 1, ...more }
   const draw = (_: unknown, seed: number) =>
-    drawOptions(hunt, workload, random(seed), catalog)[name]
+    chooseRandomOptions(hunt, workload, random(seed), catalog)[name]
   return new Set(Array.from({ length: 60 }, draw))
 }
 

@@ -13,7 +13,7 @@ import { backends } from '../../backends/index.ts'
 import { listRequiredAbilities } from '../../backends/needs.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
-import { readOwnOptions } from '../../base/options.ts'
+import { readDeclaredOptions } from '../../base/options.ts'
 import { random } from '../../base/random.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import type { OptionTexts } from '../../plugin/options.ts'
@@ -32,7 +32,7 @@ import {
   type ScheduleKind,
   withoutConflicts,
 } from './schedules.ts'
-import { isAtLeast } from './version.ts'
+import { isVersionAtLeast } from './version.ts'
 
 /** The parameters that all runs of a hunt share. `faults` lists the faults to draw from; absent: all possible faults. */
 export interface Hunt
@@ -104,7 +104,7 @@ const hasAll = (system: System, needs: readonly string[]): boolean =>
   system.membership !== undefined
 
 /** Whether the user has specified the schedule with a plan, a template, a fault interval or short forms, as for a single test. */
-export const hasOwnSchedule = ({
+export const hasUserSchedule = ({
   planFile,
   template,
   faultIntervalS,
@@ -118,10 +118,10 @@ export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord =
   const { faults, ...configuration } = drawConfiguration(hunt, seed, catalog)
   const { nodes, workload } = configuration
   const chance = random(seed).fork('hunt')
-  const options = drawOptions(hunt, workload, chance.fork('options'), catalog)
+  const options = chooseRandomOptions(hunt, workload, chance.fork('options'), catalog)
   const quietS = hunt.quietTimeS ?? quietTime(hunt, options, workload, catalog)
   const timeLimitS = hunt.quietTimeS === undefined ? hunt.timeLimitS + quietS : hunt.timeLimitS
-  const schedule = hasOwnSchedule(hunt)
+  const schedule = hasUserSchedule(hunt)
     ? { quietTimeS: quietS, faults: hunt.faults ?? (hunt.faultIntervalS ? faults : []) }
     : drawFaults({ ...hunt, timeLimitS: timeLimitS - quietS }, { nodes, faults, seed }, catalog)
   return planRun(
@@ -264,7 +264,7 @@ const drawConfiguration = (hunt: Hunt, seed: number, catalog: Catalog): Configur
 }
 
 /** The user's options, and random values for the others that a hunt varies. */
-export const drawOptions = (
+export const chooseRandomOptions = (
   hunt: Hunt,
   workload: string,
   chance: Random,
@@ -274,7 +274,7 @@ export const drawOptions = (
   const chosen = requirePlugIn('workload', catalog.workloads, workload)
   const known = { ...chosen.options, ...system.options }
   const drawn = Object.entries(known).flatMap(([name, option]) => {
-    if (option.drawn === undefined || !isAtLeast(hunt, option.drawnSince, catalog)) return []
+    if (option.drawn === undefined || !isVersionAtLeast(hunt, option.drawnSince, catalog)) return []
     return [
       [name, formatOption(option, chance.fork(name).pick<OptionValue>(option.drawn))] as const,
     ]
@@ -323,7 +323,7 @@ const quietTime = (
   if (!backends[backend].isInMemory) return OPERATION_TIMEOUT_MS / 1000
   const found = requirePlugIn('system', catalog.systems, system)
   const { client } = requirePlugIn('workload', catalog.workloads, workload)
-  const claim = found.claims(readOwnOptions(found, options))[client]
+  const claim = found.claims(readDeclaredOptions(found, options))[client]
   // Add one operation timeout, because a client may still be waiting on a request from before the heal.
   return ((claim?.progressMs ?? SIMULATED_PROGRESS_MS) + operationTimeoutMs) / 1000
 }

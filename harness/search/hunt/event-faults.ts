@@ -29,7 +29,7 @@ interface Phrase {
   tries: number
 }
 
-export class EventFaults {
+export class EventFaultPlanner {
   private readonly phrases = new Map<string, Phrase>()
   private last: Parent | undefined
 

@@ -29,14 +29,14 @@ import { planRun } from '../../run/plan.ts'
 import { hasPossiblePlan } from '../../run/schedule/generate.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import { buildHuntTopology, drawRun, type Hunt, possibleFaults } from './draw.ts'
-import { EventFaults } from './event-faults.ts'
+import { EventFaultPlanner } from './event-faults.ts'
 import { type FailoverTime, stretchEpisodes } from './failover.ts'
-import { Knowledge } from './knowledge.ts'
+import { LearnedSystemFacts } from './knowledge.ts'
 import { generateRounds, isHighLoadRun, type RoundsRequest } from './rounds.ts'
 import { scenarios } from './scenarios.ts'
 import { withoutConflicts } from './schedules.ts'
 import { FaultSurvey } from './survey.ts'
-import { Variety } from './variety.ts'
+import { PairwiseSampler } from './variety.ts'
 
 /** The kinds of runs after the first ones, in turn. A kind that is not possible gives way to a random run. */
 const TURNS = ['scenario', 'random', 'events', 'scenario', 'random', 'variant'] as const
@@ -53,10 +53,10 @@ export class CoverageGuide {
   /** The runs that reached new coverage. Later runs mutate their schedules. */
   private readonly parents: RunRecord[] = []
   private readonly seen = new Set<string>()
-  readonly knowledge: Knowledge
+  readonly knowledge: LearnedSystemFacts
   private readonly survey = new FaultSurvey()
-  private readonly events = new EventFaults()
-  private readonly variety: Variety
+  private readonly events = new EventFaultPlanner()
+  private readonly variety: PairwiseSampler
   private readonly system: System
   private readonly counts = { runs: 0, turns: 0, scenarios: 0, rounds: 0 }
   private readonly plannedWorkloads: string[] = []
@@ -68,8 +68,8 @@ export class CoverageGuide {
     private readonly isTimeLimitOpen = false,
   ) {
     this.system = requirePlugIn('system', catalog.systems, hunt.system)
-    this.variety = new Variety(hunt, catalog)
-    this.knowledge = new Knowledge(hunt, this.system)
+    this.variety = new PairwiseSampler(hunt, catalog)
+    this.knowledge = new LearnedSystemFacts(hunt, this.system)
   }
 
   private get hunt(): Hunt {

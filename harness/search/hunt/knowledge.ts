@@ -31,7 +31,7 @@ export const isReplicated = (
   )
 }
 
-export class Knowledge {
+export class LearnedSystemFacts {
   readonly failover = new FailoverTime()
   readonly isReplicated: boolean
   private readonly canInferLeader: boolean

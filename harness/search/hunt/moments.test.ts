@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { RunRecord } from '../../../results/run.ts'
 import { random } from '../../base/random.ts'
 import type { Recording } from '../../plugin/recording.ts'
-import { RareMoments } from './moments.ts'
+import { RareEventFinder } from './moments.ts'
 
 const members = ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'node', serves: true }))
 const PARTITION = { at: 4, for: 2, fault: 'partition', plan: {} }
@@ -21,7 +21,7 @@ const calls = times.map((at) => ({ at, endS: at, outcome: 'ok' }))
 
 /** Takes moments from a run of 10 s with a partition, in which these events come on top of the usual ones. */
 const take = (rare: readonly object[], count = 1, episode: object = PARTITION) => {
-  const moments = new RareMoments()
+  const moments = new RareEventFinder()
   const run = { members, timeLimitS: 10, schedule: { episodes: [episode] } } as RunRecord
   moments.learn(run, { calls, events: [...usual, ...rare] } as unknown as Recording)
   return Array.from({ length: count }, () => moments.take(random(1)))

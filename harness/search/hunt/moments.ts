@@ -8,7 +8,7 @@ import type { Random } from '../../plugin/random.ts'
 import { maskIds, type RecordedEvent, type Recording } from '../../plugin/recording.ts'
 import { listReplicas } from '../../run/schedule/topology.ts'
 
-export interface Moment {
+export interface RecordedEventPoint {
   readonly run: RunRecord
   readonly recording: Recording
   /** Is the same for similar moments, as in `sync of snapshots/#/state.bin, after a fault`. */
@@ -20,7 +20,10 @@ export interface Moment {
 }
 
 /** `name` is the kind without its context. */
-type Candidate = Moment & { readonly name: string; readonly type: RecordedEvent['type'] }
+type Candidate = RecordedEventPoint & {
+  readonly name: string
+  readonly type: RecordedEvent['type']
+}
 
 /** An event is rare if it makes up at most this share of the syncs, or of the requests. */
 const RARE_SHARE = 0.05
@@ -59,7 +62,7 @@ const canCut = (episodes: readonly PlannedEpisode[], time: number): boolean =>
     return aim === undefined || time < at || at + length < time
   })
 
-export class RareMoments {
+export class RareEventFinder {
   /** How often each type of event, each name and each kind has occurred in all recorded runs. */
   private readonly counts = new Map<string, number>()
   private readonly tries = new Map<string, number>()
@@ -89,7 +92,7 @@ export class RareMoments {
    * Returns a moment of the rare kind that has been taken least often. Syncs go before requests, which vary far more. Early moments go
    * before late ones, because each continuation repeats schism's own part of the beginning.
    */
-  take(random: Random): Moment | undefined {
+  take(random: Random): RecordedEventPoint | undefined {
     const rank = ({ kind, name, type, at, run }: Candidate): number =>
       (this.tries.get(kind) ?? 0) +
       (this.tries.get(name) ?? 0) / 2 +

@@ -3,7 +3,7 @@
  * after the first one that has seen any. Each has busy clients and one fault, `preempt`, from its start to its end.
  */
 import type { RunRecord } from '../../../results/run.ts'
-import type { CodeUse } from '../../backends/controls.ts'
+import type { ExecutedCodeInfo } from '../../backends/controls.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
 import { planRun } from '../../run/plan.ts'
@@ -62,7 +62,7 @@ export const withRaceRuns = (
 ): RunChooser => {
   if (!hunt.abilities?.includes('preemption') || hunt.faults?.includes(FAULT) === false)
     return others
-  const threaded = new Map<string, CodeUse['threaded'][number]>()
+  const threaded = new Map<string, ExecutedCodeInfo['threaded'][number]>()
   const planned = new WeakSet<RunRecord>()
   const shares: number[] = []
   let [turns, otherRuns] = [0, 0]

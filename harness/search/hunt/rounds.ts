@@ -16,7 +16,13 @@ import { EVENT_NODE, LAST_TARGETS } from '../../run/schedule/aim.ts'
 import { retarget } from '../../run/schedule/targets.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
 import { listReplicas } from '../../run/schedule/topology.ts'
-import { between, isPossible, planOneOf, type ScenarioRequest, span } from './scenarios.ts'
+import {
+  isEpisodePossible,
+  planOneOf,
+  randomBetween,
+  type ScenarioRequest,
+  toEpisodeTimes,
+} from './scenarios.ts'
 import { withoutConflicts } from './schedules.ts'
 
 type Role = 'leader' | 'follower' | 'followers' | 'all'
@@ -147,7 +153,7 @@ const findTargets = (role: Role, { topology, random, focus }: RoundRequest): Jso
 const planStrike = ({ fault, role, fields }: Strike, request: RoundRequest) =>
   planOneOf([fault], findTargets(role, request), request)
     .map(({ plan }) => ({ fault, plan: { ...(plan as object), ...fields } as Json }))
-    .filter((episode) => isPossible(episode, request))
+    .filter((episode) => isEpisodePossible(episode, request))
 
 /** Returns the times of a follow-up, and its targets. */
 const placeFollowUp = (
@@ -157,18 +163,18 @@ const placeFollowUp = (
 ): readonly [Omit<PlannedEpisode, 'fault' | 'plan'>, Json] => {
   const healed = opening.at + opening.for
   const lasts = roundSeconds(
-    random.pick([0.05 + 0.3 * random.float(), failoverS * between(random, 1, 1.4)]),
+    random.pick([0.05 + 0.3 * random.float(), failoverS * randomBetween(random, 1, 1.4)]),
   )
   if (moment === 'at once') {
     const end = Math.max(opening.at + 0.15, healed + random.pick([-0.3, 0.3]))
-    return [span(opening.at + 0.05, end), LAST_TARGETS]
+    return [toEpisodeTimes(opening.at + 0.05, end), LAST_TARGETS]
   }
   if (moment === 'before the return')
-    return [span(Math.max(opening.at + 0.05, healed - 0.2), healed + 0.1), LAST_TARGETS]
+    return [toEpisodeTimes(Math.max(opening.at + 0.05, healed - 0.2), healed + 0.1), LAST_TARGETS]
   if (moment === 'recovery') {
     const start = healed + 0.4 * random.float() ** 2
     return [
-      span(start, start + lasts),
+      toEpisodeTimes(start, start + lasts),
       topology.hasPrimaries && random.int(1, 3) === 1 ? 'leader' : LAST_TARGETS,
     ]
   }
@@ -183,7 +189,7 @@ const placeFollowUp = (
         } as const)
   return [
     {
-      ...span(from, from + within + lasts),
+      ...toEpisodeTimes(from, from + within + lasts),
       aim: { ...event, within: roundSeconds(within) },
       lasts,
     },
@@ -207,7 +213,7 @@ const planFollowUp = (
       fault,
       plan: fault === 'partition' ? { ...(plan as object), ...cut } : plan,
     }))
-    .filter((episode) => isPossible(episode, request))
+    .filter((episode) => isEpisodePossible(episode, request))
     .map(({ fault, plan }) => ({ ...when, fault, plan: retarget(plan, targets) }))
     .filter((episode) => fitsInto(round, episode, request))
     .slice(0, 1)
@@ -220,10 +226,10 @@ const fitsInto = (
 ): boolean => withoutConflicts([...round, episode], faults).length > round.length
 
 const findOpeningS = ({ role }: Strike, { failoverS, random }: ScenarioRequest): number => {
-  if (role === 'all') return between(random, 0.1, 0.4)
+  if (role === 'all') return randomBetween(random, 0.1, 0.4)
   return role === 'leader'
-    ? TENURE_S + failoverS * between(random, 0.9, 1.3)
-    : failoverS * 6 ** between(random, -1, 0.6)
+    ? TENURE_S + failoverS * randomBetween(random, 0.9, 1.3)
+    : failoverS * 6 ** randomBetween(random, -1, 0.6)
 }
 
 /** @returns the episodes, and the time at which the next round may begin */
@@ -235,12 +241,15 @@ const generateRound = (
   const { failoverS, random } = request
   const opened = start + (prelude ? PRELUDE_S : 0)
   const healed = opened + findOpeningS(opening, request)
-  const main = planStrike(opening, request).map((one) => ({ ...span(opened, healed), ...one }))
+  const main = planStrike(opening, request).map((one) => ({
+    ...toEpisodeTimes(opened, healed),
+    ...one,
+  }))
   // The prelude lasts into the opening if the two may overlap.
   const before = (prelude ? planStrike(prelude, request) : [])
     .flatMap((one) =>
       [opened + (healed - opened) * random.pick([0.1, 1]), opened].map((end) => ({
-        ...span(start, end),
+        ...toEpisodeTimes(start, end),
         ...one,
       })),
     )
@@ -255,7 +264,7 @@ const generateRound = (
   const electionS = opening.role === 'all' ? failoverS + TENURE_S : 0
   return {
     episodes,
-    next: end + electionS + (isHurried ? 0 : failoverS * between(random, 0.2, 0.7)),
+    next: end + electionS + (isHurried ? 0 : failoverS * randomBetween(random, 0.2, 0.7)),
   }
 }
 
@@ -280,7 +289,7 @@ const planLatency = (share: number, request: ScenarioRequest): readonly PlannedE
   const ms = Math.round(1000 * request.failoverS * share)
   const plan = { links: { of: 'all' }, ms, jitterMs: Math.floor(ms / 2), distribution: 'uniform' }
   const episode = { at: 0, for: request.timeLimitS, fault: 'slow', plan }
-  return ms >= MIN_LATENCY_MS && isPossible(episode, request) ? [episode] : []
+  return ms >= MIN_LATENCY_MS && isEpisodePossible(episode, request) ? [episode] : []
 }
 
 /** Every fourth run with rounds keeps its clients busy, so that logs grow until they are compacted. */

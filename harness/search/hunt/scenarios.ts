@@ -29,7 +29,7 @@ export interface Scenario {
 }
 
 /** Whether the hunt may use this fault, and both the cluster and the backend allow this plan. */
-export const isPossible = (
+export const isEpisodePossible = (
   episode: Pick<PlannedEpisode, 'fault' | 'plan'>,
   { faults, topology, abilities }: ScenarioRequest,
 ): boolean => {
@@ -52,14 +52,17 @@ export const planOneOf = (
     const plan = fault === 'partition' ? { shape: 'isolate', targets } : retarget(drawn, targets)
     return [{ fault, plan }]
   })
-  return planned.filter((episode) => isPossible(episode, request)).slice(0, 1)
+  return planned.filter((episode) => isEpisodePossible(episode, request)).slice(0, 1)
 }
 
-export const between = (random: Random, from: number, to: number): number =>
+export const randomBetween = (random: Random, from: number, to: number): number =>
   from + random.float() * (to - from)
 
 /** The times of an episode. Its end is rounded, not its length, so that it never overlaps an episode that begins there. */
-export const span = (from: number, to: number): { readonly at: number; readonly for: number } => ({
+export const toEpisodeTimes = (
+  from: number,
+  to: number,
+): { readonly at: number; readonly for: number } => ({
   at: roundSeconds(from),
   for: roundSeconds(roundSeconds(to) - roundSeconds(from)),
 })
@@ -111,25 +114,25 @@ const generateStaleLeaderRound = (
     }
   }
   // The lag and the time without news both stay below the election timeout, so that the node still leads when it is paused.
-  const lagS = failoverS * between(random, 0.1, 0.45)
+  const lagS = failoverS * randomBetween(random, 0.1, 0.45)
   const deaf = start + 1 + 2 * lagS
-  const paused = deaf + 0.2 + failoverS * between(random, 0, 0.35)
-  const resumed = paused + failoverS + between(random, NEW_LEADER_S.from, NEW_LEADER_S.to)
-  const pause = { ...span(paused, resumed), fault: 'pause', plan: { targets } }
-  if (!isPossible(pause, request)) return []
+  const paused = deaf + 0.2 + failoverS * randomBetween(random, 0, 0.35)
+  const resumed = paused + failoverS + randomBetween(random, NEW_LEADER_S.from, NEW_LEADER_S.to)
+  const pause = { ...toEpisodeTimes(paused, resumed), fault: 'pause', plan: { targets } }
+  if (!isEpisodePossible(pause, request)) return []
   const idle = random.int(1, 4) > 1 && { idleClients: roundSeconds(resumed - LAST_CALL_S - start) }
   const hold = { fault: 'partition', plan: { shape: 'isolate', targets, hold: true } }
   const backlog =
     random.int(1, 4) === 1
       ? [
-          { ...span(start, resumed + REST_S), ...delay('both', lagS / 4), ...idle },
-          { ...span(paused - 0.1, resumed), ...hold },
+          { ...toEpisodeTimes(start, resumed + REST_S), ...delay('both', lagS / 4), ...idle },
+          { ...toEpisodeTimes(paused - 0.1, resumed), ...hold },
         ]
       : [
-          { ...span(start, deaf - 0.01), ...delay('out', lagS), ...idle },
-          { ...span(deaf, resumed + REST_S), ...delay('in', resumed - deaf) },
+          { ...toEpisodeTimes(start, deaf - 0.01), ...delay('out', lagS), ...idle },
+          { ...toEpisodeTimes(deaf, resumed + REST_S), ...delay('in', resumed - deaf) },
         ]
-  return [...backlog.filter((episode) => isPossible(episode, request)), pause]
+  return [...backlog.filter((episode) => isEpisodePossible(episode, request)), pause]
 }
 
 /** Faults that restart nodes. They appear as often as they should be chosen. */
@@ -150,15 +153,15 @@ const generateAbsence = (request: ScenarioRequest): readonly PlannedEpisode[] =>
   const victims = random.pick([undefined, others, others, leader])
   const add = (names: readonly string[], targets: Json | undefined, from: number, to: number) =>
     (targets === undefined ? [] : planOneOf(names, targets, request)).map((one) => ({
-      ...span(from, to),
+      ...toEpisodeTimes(from, to),
       ...one,
     }))
   return [
     // An election comes first, so that the absent node knows a later term or epoch than the first.
     ...add(['pause'], leader, REST_S / 2, REST_S / 2 + 1.3 * failoverS),
-    { ...span(left, back), ...absence },
+    { ...toEpisodeTimes(left, back), ...absence },
     ...add(RESTARTS, victims, left + 0.2, left + 0.7),
-    ...add(RESTARTS, victims, back - 1, back + failoverS * between(random, 0.1, 1.5)),
+    ...add(RESTARTS, victims, back - 1, back + failoverS * randomBetween(random, 0.1, 1.5)),
   ]
 }
 
@@ -170,17 +173,17 @@ const generateStalledCrashRound = (
   request: ScenarioRequest,
   start: number,
 ): readonly PlannedEpisode[] => {
-  const crashed = start + between(request.random, 0.3, 0.8)
+  const crashed = start + randomBetween(request.random, 0.3, 0.8)
   const hold = { fault: 'hold-thread', plan: { targets: 'all', call: 'fsync', nth: 1 } }
   // A stalled disk is flushed when it is healed, so a power failure could lose no more than a kill.
-  const [stall, crash] = isPossible(hold, request)
+  const [stall, crash] = isEpisodePossible(hold, request)
     ? [hold, 'lose-unsynced']
     : [{ fault: 'disk-stall', plan: { targets: 'all' } }, 'kill']
   const round = [
-    { ...span(start, crashed + 0.3), ...stall },
-    { ...span(crashed, crashed + 0.6), fault: crash, plan: { targets: 'all' } },
+    { ...toEpisodeTimes(start, crashed + 0.3), ...stall },
+    { ...toEpisodeTimes(crashed, crashed + 0.6), fault: crash, plan: { targets: 'all' } },
   ]
-  return round.every((episode) => isPossible(episode, request)) ? round : []
+  return round.every((episode) => isEpisodePossible(episode, request)) ? round : []
 }
 
 export const scenarios: readonly Scenario[] = [

@@ -21,9 +21,9 @@ import type { Topology } from '../../plugin/topology.ts'
 import { generateSchedule, limitEpisodeCounts, mayOverlap } from '../../run/schedule/generate.ts'
 import { earliestStarts, roundSeconds } from '../../run/schedule/times.ts'
 import {
-  generateFlickerSchedule,
-  generateRelaySchedule,
-  generateStrikeSchedule,
+  generateDegradeAndStopSchedule,
+  generateLinkFlapSchedule,
+  generateQuorumShiftSchedule,
   type SameTargetScheduleRequest,
   STORM_DURATIONS_S,
 } from './aimed-schedules.ts'
@@ -149,9 +149,9 @@ const drawStorm = (request: HuntScheduleRequest): Schedule => {
 
 const overlapping = {
   storm: drawStorm,
-  strikes: generateStrikeSchedule,
-  relays: generateRelaySchedule,
-  flickers: generateFlickerSchedule,
+  strikes: generateDegradeAndStopSchedule,
+  relays: generateQuorumShiftSchedule,
+  flickers: generateLinkFlapSchedule,
 }
 
 /** Templates are designed for runs of about this length, s. */

@@ -4,7 +4,7 @@
  */
 
 import type { BackendName } from '../../../results/backends.ts'
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { hasReason, INTERRUPTION, type Reason } from '../../../results/outcome.ts'
 import { pluralize } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
@@ -165,7 +165,7 @@ export class Search {
       // A valid replay shows that the snapshot was to blame. Any other leaves the question open.
       if (replay.verdict.outcome !== 'valid') this.doubt ??= { code: 'too-few-verdicts', message }
     }
-    return { ...replay, ...defined({ recording: result.recording }) }
+    return { ...replay, ...omitUndefined({ recording: result.recording }) }
   }
 
   private findIdleFaults(): readonly Reason[] {

@@ -4,7 +4,7 @@
  */
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
-import { isPossible, type ScenarioRequest } from './scenarios.ts'
+import { isEpisodePossible, type ScenarioRequest } from './scenarios.ts'
 
 /** The time without faults before each episode, s. Clients write in it, so that the fault has something to lose. */
 const GAP_S = 1.5
@@ -21,7 +21,7 @@ export class FaultSurvey {
       .filter(([name]) => !this.tried.has(name))
       .toSorted(([, a], [, b]) => (b.weight ?? 1) - (a.weight ?? 1))
       .map(([fault, { plan }]) => ({ fault, plan: plan(topology, random.fork(fault), 0) }))
-      .filter((episode) => isPossible(episode, request))
+      .filter((episode) => isEpisodePossible(episode, request))
     // The very first fault measures the failover time, so it gets a whole run, and lasts until the leader changes.
     const isFirst = this.tried.size === 0
     const fitting = Math.max(1, Math.floor(timeLimitS / (GAP_S + 1.5 * failoverS)))

@@ -6,7 +6,7 @@
  */
 import { pluralize, printableLine } from '../../../results/report/text.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import type { CodeUse } from '../../backends/controls.ts'
+import type { ExecutedCodeInfo } from '../../backends/controls.ts'
 import { monotonicMs } from '../../base/clock.ts'
 import { type Executor, makeSearchJob } from '../../executor/executor.ts'
 
@@ -23,7 +23,7 @@ export class FunctionCoverage {
   private repeatedRuns = 0
 
   /** @param novelty how many new situations the run has shown */
-  add(run: RunRecord, code: CodeUse | undefined, novelty: number): void {
+  add(run: RunRecord, code: ExecutedCodeInfo | undefined, novelty: number): void {
     this.merge(code)
     if (!code?.hasNode || novelty === 0) return
     this.candidates = [...this.candidates, { run, novelty }]
@@ -82,7 +82,7 @@ export class FunctionCoverage {
     return functions.size === 0 ? undefined : { total: functions.size, unreached, nodeRuns }
   }
 
-  private merge(code: CodeUse | undefined): void {
+  private merge(code: ExecutedCodeInfo | undefined): void {
     for (const [name, isReached] of Object.entries(code?.functions ?? {}))
       this.functions.set(name, this.functions.get(name) || isReached)
   }

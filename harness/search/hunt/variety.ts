@@ -6,7 +6,7 @@ import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { random } from '../../base/random.ts'
 import type { OptionTexts } from '../../plugin/options.ts'
 import { findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
-import { drawOptions, type Hunt } from './draw.ts'
+import { chooseRandomOptions, type Hunt } from './draw.ts'
 
 /** The options of a run are the most novel of this many draws. */
 const OPTION_DRAWS = 16
@@ -16,7 +16,7 @@ interface Choice {
   readonly options: OptionTexts
 }
 
-export class Variety {
+export class PairwiseSampler {
   /** The number of runs with each workload, and with each pair of values. */
   private readonly runs = new Map<string, number>()
   /** The default workload comes first. */
@@ -40,7 +40,7 @@ export class Variety {
   /** Draws the options whose pairs of values have been tried least. */
   chooseOptions(workload: string, seed: number): OptionTexts {
     const candidates = Array.from({ length: OPTION_DRAWS }, (_, nth) =>
-      drawOptions(this.hunt, workload, random(seed).fork(`options ${nth}`), this.catalog),
+      chooseRandomOptions(this.hunt, workload, random(seed).fork(`options ${nth}`), this.catalog),
     )
     const scoreNovelty = (options: OptionTexts): number =>
       listPairs({ workload, options }).reduce(

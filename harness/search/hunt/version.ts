@@ -4,7 +4,7 @@ import { readVersions } from '../../backends/shared/versions.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 
 /** Whether every node starts with this version or a later one. The version in a user's image is unknown, so it does not count. */
-export const isAtLeast = (
+export const isVersionAtLeast = (
   hunt: Partial<RunParameters> & { readonly system: string },
   oldest: string | undefined,
   catalog: Catalog,

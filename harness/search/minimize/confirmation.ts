@@ -10,7 +10,7 @@ import { withSeeds } from '../../executor/reproduction.ts'
 import type { Violation } from './violation.ts'
 
 /** The result of repeating a finding under other conditions. */
-export interface Trial {
+export interface ConfirmationResult {
   /** Absent if no run had a verdict. */
   readonly isShown?: boolean
   /** The line for the report. */
@@ -19,9 +19,9 @@ export interface Trial {
 
 export interface Confirmation {
   /** In containers, or for a program in real time. */
-  readonly real: Trial
+  readonly real: ConfirmationResult
   /** With the disk rules of ext4, if the finding has those of POSIX. */
-  readonly ext4?: Trial
+  readonly ext4?: ConfirmationResult
 }
 
 type Runner = Pick<Executor, 'run'>
@@ -70,7 +70,7 @@ const tryInRealTime = async (
   { run, anomaly, executed, result: { activity } }: Violation,
   runner: Runner,
   signal: AbortSignal,
-): Promise<Trial> => {
+): Promise<ConfirmationResult> => {
   const isProgram = testsProgram(run)
   const place = isProgram ? 'in real time' : 'in containers'
   // In containers, schism cannot infer the leader. The faults hit the nodes that they have hit before, which may not lead this time.
@@ -95,7 +95,7 @@ const tryOnExt4 = async (
   { run, anomaly }: Violation,
   runner: Runner,
   signal: AbortSignal,
-): Promise<Trial> => {
+): Promise<ConfirmationResult> => {
   const spec = { ...run, diskRules: 'ext4' } as const
   const result = await repeat(spec, { anomaly: anomaly.type, count: EXT4_RUNS, runner, signal })
   if (typeof result === 'string') return { message: `not tried with the rules of ext4: ${result}` }

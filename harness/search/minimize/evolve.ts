@@ -19,7 +19,7 @@ import { random } from '../../base/random.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'
 import { retarget } from '../../run/schedule/targets.ts'
-import { drawExcerpt } from './excerpts.ts'
+import { sampleSmallerRun } from './excerpts.ts'
 import {
   fewerNodes,
   findProofCalls,
@@ -35,7 +35,7 @@ import {
   withSetupCall,
 } from './reductions.ts'
 import { isSmallEnough, measureExcessSize, TARGET_SIZE } from './size.ts'
-import { isPunctual, permuteNodes, toTimeline } from './timeline.ts'
+import { permuteNodes, ranOnSchedule, toTimeline } from './timeline.ts'
 import type { Violation } from './violation.ts'
 
 export interface EvolveOptions {
@@ -78,7 +78,7 @@ type Change = (run: RunRecord, variation: Variation) => RunRecord
 
 /** Turns a run into a script: fixed times replace triggers, and the recorded calls replace the workload. */
 const fixTimes = (parent: Violation, chance: Random): RunRecord =>
-  isPunctual(parent)
+  ranOnSchedule(parent)
     ? withCalls(parent.run, parent.calls)
     : toTimeline(parent, chance.pick(['planned', 'actual']))
 
@@ -96,7 +96,7 @@ export const generateMutations = function* (
 }
 
 const drawVariant = (parent: Violation, chance: Random, options: EvolveOptions): RunRecord => {
-  if (chance.int(1, 4) === 1) return drawExcerpt(parent, options, chance)
+  if (chance.int(1, 4) === 1) return sampleSmallerRun(parent, options, chance)
   const variation = { ...options, parent, chance }
   const same = fixTimes(parent, chance)
   const cuts = [

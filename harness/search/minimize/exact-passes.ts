@@ -7,13 +7,13 @@ import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedCall } from '../../../results/schedule.ts'
 import type { Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
 import {
-  cutEnd,
   findProofCalls,
   findSetupCalls,
   replaceTriggers,
   roundToTenthMs,
   shorterFaults,
   shorterGaps,
+  truncateRun,
   withCalls,
   withEpisodes,
   withoutInitialDelay,
@@ -60,7 +60,8 @@ const shortenEnd: MinimizerPass = async (minimizer) => {
   // The brief faults of a series wait for their requests, so their planned times say little.
   if (run.schedule.episodes.filter(({ for: length }) => length > BRIEF_S).length <= MOST_EPISODES)
     return
-  const tryEnd = (endS: number) => keepFirstOf(minimizer, [(found) => [cutEnd(found.run, endS)]], 0)
+  const tryEnd = (endS: number) =>
+    keepFirstOf(minimizer, [(found) => [truncateRun(found.run, endS)]], 0)
   let tooEarly = findProofCalls(minimizer.best).at(-1)?.at
   if (tooEarly !== undefined && (await tryEnd(tooEarly))) return
   let enough = Math.max(calls.at(-1)?.at ?? 0, ...run.schedule.episodes.map(({ at = 0 }) => at))

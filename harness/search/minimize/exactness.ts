@@ -11,7 +11,7 @@ import { describeDivergence } from './divergence.ts'
 import { compareTraces } from './traces.ts'
 import type { Violation } from './violation.ts'
 
-export interface Exactness {
+export interface DeterminismResult {
   /** Absent if an interrupt prevented the check. */
   readonly isExact?: boolean
   /** The line for the report. */
@@ -19,11 +19,11 @@ export interface Exactness {
 }
 
 /** Replays a violation twice, with traces. Also returns an exact replay, because only that has captured the nodes' messages. */
-export const checkExactness = async (
+export const checkReplayDeterminism = async (
   violation: Violation,
   executor: Pick<Executor, 'run'>,
   signal: AbortSignal,
-): Promise<Exactness & { readonly replay?: RunResult }> => {
+): Promise<DeterminismResult & { readonly replay?: RunResult }> => {
   const replay = () => executor.run({ spec: violation.run, keep: 'always', isTraced: true }, signal)
   const replays = await Promise.all([replay(), replay()])
   if (signal.aborted) return { message: 'not checked whether it replays exactly: interrupted' }

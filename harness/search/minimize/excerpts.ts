@@ -49,7 +49,7 @@ const drawLogUniform = (chance: Random, [from, to]: readonly [number, number]): 
  * variants are the most likely, because they cost the least and gain the most.
  * @param setUp the calls that initialize the workload
  */
-export const drawExcerpt = (
+export const sampleSmallerRun = (
   found: Violation,
   { system, setUp }: { readonly system: System; readonly setUp: readonly PlannedCall[] },
   chance: Random,

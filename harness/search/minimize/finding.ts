@@ -88,7 +88,7 @@ export const storeFinding = async (
     passingLog === undefined ? report : await addPassingLog(folder, verdict, passingLog)
   const finding = { run, verdict, folder, report: compared, plan, record }
   if (findings === undefined) return finding
-  const savedTo = join(findings, plan.system, nameFinding(plan))
+  const savedTo = join(findings, plan.system, findingFolderName(plan))
   copyFinding(finding, savedTo)
   return { ...finding, savedTo }
 }
@@ -123,7 +123,7 @@ export const hasSeededBug = ({ options }: FindingPlan): boolean =>
   options.bug !== undefined && options.bug !== 'none'
 
 /** The folder name of a finding: the seeded bug, or its workload, anomaly and seed. */
-export const nameFinding = (plan: FindingPlan): string =>
+export const findingFolderName = (plan: FindingPlan): string =>
   hasSeededBug(plan) ? plan.options.bug! : `${plan.workload}-${plan.violates.anomaly}-${plan.seed}`
 
 /** Formats JSON with one episode or call per line, so that it is easy to read and edit. */

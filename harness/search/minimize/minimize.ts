@@ -4,7 +4,7 @@ import { basename, dirname, resolve } from 'node:path'
 import { hasReason, listErrorReasons } from '../../../results/outcome.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { updateLatestLink } from '../../../results/store.ts'
-import { type ViolationShare, withConfidenceInterval } from '../../../results/violation-share.ts'
+import { type ViolationRate, withConfidenceInterval } from '../../../results/violation-share.ts'
 import { backends } from '../../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { monotonicMs } from '../../base/clock.ts'
@@ -22,7 +22,7 @@ import { checkSchedule } from '../../run/schedule/check.ts'
 import { buildRunTopology } from '../../run/schedule/topology.ts'
 import { type Confirmation, confirmFinding } from './confirmation.ts'
 import { exactStrategy } from './exact-passes.ts'
-import { checkExactness, type Exactness } from './exactness.ts'
+import { checkReplayDeterminism, type DeterminismResult } from './exactness.ts'
 import { type Finding, type SearchEffort, storeFinding } from './finding.ts'
 import { type CandidateRunner, Minimizer } from './minimizer.ts'
 import { findPassingLog } from './passing-run.ts'
@@ -54,9 +54,9 @@ export interface MinimizedFinding extends Finding {
   /** Whether it has faults without which it was not run to a reliable result. */
   readonly mayHaveNeedlessFaults: boolean
   /** For nondeterministic backends: how often the smallest run reproduced the anomaly. */
-  readonly repeated?: ViolationShare
+  readonly repeated?: ViolationRate
   /** Under the supervisor: whether replays of the smallest run gave the same bytes. */
-  readonly exactness?: Exactness
+  readonly exactness?: DeterminismResult
   /** Under the supervisor: whether it also shows without. */
   readonly confirmation?: Confirmation
 }
@@ -118,7 +118,7 @@ export const minimize = async (
         signal,
       })
   const [checked, passingLog] = await Promise.all([
-    isInspectable ? checkExactness(smallest, candidates, signal) : undefined,
+    isInspectable ? checkReplayDeterminism(smallest, candidates, signal) : undefined,
     isDeterministic ? findPassingLog(smallest.run, candidates, signal) : undefined,
   ])
   const { replay: result = smallest.result, ...exactness } = checked ?? { message: '' }

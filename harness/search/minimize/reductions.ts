@@ -6,14 +6,14 @@
 import { formatOption } from '../../../checkers/core/options.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import { placeClient } from '../../../results/run-parameters.ts'
+import { chooseClientNode } from '../../../results/run-parameters.ts'
 import {
   type ExecutedSchedule,
   fitAimedEpisodes,
   type PlannedCall,
   type PlannedEpisode,
 } from '../../../results/schedule.ts'
-import { readOwnOptions } from '../../base/options.ts'
+import { readDeclaredOptions } from '../../base/options.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { System } from '../../plugin/system.ts'
 import { relinkEpisodes } from './links.ts'
@@ -154,7 +154,7 @@ export const keepTimeSpan = (run: RunRecord, from: number, to: number): RunRecor
 }
 
 /** Removes what begins after a time, s. The faults of that moment last until its calls have ended. Nothing before it changes. */
-export const cutEnd = (run: RunRecord, endS: number): RunRecord => {
+export const truncateRun = (run: RunRecord, endS: number): RunRecord => {
   const { episodes, calls = [] } = run.schedule
   const lastS = endS + run.operationTimeoutMs / 1000
   const kept = episodes.filter(({ at = 0 }) => at <= endS)
@@ -193,7 +193,7 @@ export const fewerClients = (run: RunRecord): readonly RunRecord[] => {
     const concurrency = 1 + Math.max(0, ...after.map(({ thread }) => thread))
     return { ...withCalls(run, after), concurrency }
   }
-  const nodeOf = (client: number): number => placeClient(client, run.placement, serving)
+  const nodeOf = (client: number): number => chooseClientNode(client, run.placement, serving)
   const distance = (from: number, to: number): number => (nodeOf(from) === nodeOf(to) ? 0 : 1)
   const merges = used.flatMap((from) =>
     used
@@ -229,7 +229,7 @@ export const fewerNodes = (run: RunRecord, system: System): readonly RunRecord[]
 
 /** Variants with a smaller value for one option. For example, snapshots after fewer entries need fewer operations. */
 export const smallerOptions = (run: RunRecord, system: System): readonly RunRecord[] => {
-  const values = readOwnOptions(system, run.options)
+  const values = readDeclaredOptions(system, run.options)
   return Object.entries(system.options).flatMap(([name, option]) => {
     const current = values[name]
     if (!('min' in option) || typeof current !== 'number') return []

@@ -7,7 +7,7 @@ import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedCall } from '../../../results/schedule.ts'
 import { random } from '../../base/random.ts'
 import { generateMutations, minimizeByMutation } from './evolve.ts'
-import { drawExcerpt } from './excerpts.ts'
+import { sampleSmallerRun } from './excerpts.ts'
 import type { Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
 import {
   faultsOnAllPackets,
@@ -30,7 +30,7 @@ import {
   withSetupCall,
 } from './reductions.ts'
 import { isSmallEnough, sizeScore } from './size.ts'
-import { isPunctual, sortByActualStart, toTimeline } from './timeline.ts'
+import { ranOnSchedule, sortByActualStart, toTimeline } from './timeline.ts'
 import type { Violation } from './violation.ts'
 
 /** Seeds per candidate: few at first, and more once the run is small. */
@@ -78,7 +78,7 @@ const useRecordedCalls: MinimizerPass = async (minimizer) => {
 /** Plans the episodes at the times at which they happened, and drops those without effect. */
 const useActualTimes: MinimizerPass = async (minimizer) => {
   for (const targets of ['planned', 'actual'] as const)
-    if (!isPunctual(minimizer.best))
+    if (!ranOnSchedule(minimizer.best))
       await minimizer.tryCandidate(toTimeline(minimizer.best, targets))
 }
 
@@ -114,7 +114,7 @@ const isolateCause: MinimizerPass = async (minimizer) => {
   const chance = random(minimizer.best.run.seed).fork('excerpts')
   const generateExcerpts = function* (found: Violation): Generator<RunRecord> {
     for (let nth = 0; nth < Math.max(MIN_EXCERPTS, sizeScore(found)); nth++) {
-      const run = drawExcerpt(
+      const run = sampleSmallerRun(
         found,
         { system: minimizer.system, setUp: setUpOf(minimizer) },
         chance,

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
 import type { RunRecord } from '../../../results/run.ts'
-import { placeClient } from '../../../results/run-parameters.ts'
+import { chooseClientNode } from '../../../results/run-parameters.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { randomByTime } from '../../backends/sim/random-by-time.ts'
 import { random } from '../../base/random.ts'
 import { drawRun, huntFactory, simulateRun } from '../../testing/trials.ts'
 import { limitGaps, reseed, withCalls, withEpisodes } from './reductions.ts'
-import { isPunctual, permuteNodes, toTimeline } from './timeline.ts'
+import { permuteNodes, ranOnSchedule, toTimeline } from './timeline.ts'
 import type { Violation } from './violation.ts'
 
 const hunt = huntFactory('raft', 1)({}, { workload: 'register', nodes: 3, faults: [] })
@@ -26,7 +26,7 @@ test('the timeline has the actual time of a late episode, and no episode without
   const { executed } = (await simulateRun(run)).simulated
   const found = { run, executed, calls: [], result: {} } as unknown as Violation
   const timeline = toTimeline(found, 'planned').schedule.episodes
-  expect(isPunctual(found)).toBe(false)
+  expect(ranOnSchedule(found)).toBe(false)
   expect(timeline.map(({ fault }) => fault)).toEqual(['kill', 'pause'])
   expect(timeline[1]!.at).toBeGreaterThan(0.5)
   // In a simulated hunt, that wait is short.
@@ -65,7 +65,7 @@ test('after nodes are permuted, a client still uses the node that the fault hits
   ])
   const nodes = Array.from({ length: 20 }, (_, seed) => {
     const { schedule, placement } = permuteNodes(run, random(seed))
-    const node = `n${1 + placeClient(schedule.calls![0]!.thread, placement, 3)}`
+    const node = `n${1 + chooseClientNode(schedule.calls![0]!.thread, placement, 3)}`
     expect(schedule.episodes[0]!.plan).toEqual({ targets: [node] })
     return node
   })

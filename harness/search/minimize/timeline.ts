@@ -4,7 +4,7 @@
  * separate the faults from the calls that raced with them.
  */
 import type { RunRecord } from '../../../results/run.ts'
-import { placeClient } from '../../../results/run-parameters.ts'
+import { chooseClientNode } from '../../../results/run-parameters.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { Random } from '../../plugin/random.ts'
 import { roundToTenthMs, withCalls, withEpisodes } from './reductions.ts'
@@ -35,7 +35,7 @@ export const listEffectiveEpisodes = ({ executed, result }: Violation) => {
 const isAimed = (episode: PlannedEpisode): boolean => 'aim' in episode
 
 /** Whether each episode took effect, at its planned time. */
-export const isPunctual = (found: Violation): boolean =>
+export const ranOnSchedule = (found: Violation): boolean =>
   listEffectiveEpisodes(found).filter(
     ({ at, for: length, planned }) =>
       isAimed(planned) ||
@@ -89,7 +89,7 @@ export const permuteNodes = (run: RunRecord, chance: Random): RunRecord => {
   const serving = members.filter(({ serves }) => serves).map(({ name }) => name)
   const threads: number[] = []
   for (let old = 0; old < run.concurrency; old++) {
-    const node = names.get(serving[placeClient(old, placement, serving.length)])!
+    const node = names.get(serving[chooseClientNode(old, placement, serving.length)])!
     let thread = Math.max(0, serving.indexOf(node))
     while (threads.includes(thread)) thread += serving.length
     threads.push(thread)

@@ -7,7 +7,7 @@ import { findingFiles } from '../../../results/finding.ts'
 import { type KnownBug, readKnownBugs } from '../../../results/known-bug.ts'
 import { isFileOfRun, StoreError } from '../../../results/store.ts'
 import { UsageError } from '../../base/errors.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import { pathInPackage } from '../../base/version.ts'
 
 export type FoundRun =
@@ -35,7 +35,9 @@ export const findRunArgument = (store: string, text: string): FoundRun => {
     const system = text.split('-')[0]
     const similar = [...known.keys()].filter((name) => name.startsWith(`${system}-`))
     if (similar.length === 0) throw error
-    throw new UsageError(`unknown run or bug ${JSON.stringify(text)}${suggestion(text, similar)}`)
+    throw new UsageError(
+      `unknown run or bug ${JSON.stringify(text)}${formatDidYouMean(text, similar)}`,
+    )
   }
 }
 

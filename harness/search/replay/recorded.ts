@@ -5,13 +5,17 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { readStoredRun } from '../../../results/archive/stored.ts'
 import type { BackendName } from '../../../results/backends.ts'
-import { defined } from '../../../results/defined.ts'
-import { type KnownBug, specifyKnownBug } from '../../../results/known-bug.ts'
+import { omitUndefined } from '../../../results/defined.ts'
+import { buildKnownBugSpec, type KnownBug } from '../../../results/known-bug.ts'
 import { readRun } from '../../../results/read-run.ts'
 import type { RunRecord, SystemSpec } from '../../../results/run.ts'
 import { files } from '../../../results/store.ts'
 import type { UserSystem } from '../../../results/user-system.ts'
-import { chooseBackend, requireAccepted, toDemand } from '../../backends/choose.ts'
+import {
+  chooseBackend,
+  requireCompatibleBackend,
+  toRunRequirements,
+} from '../../backends/choose.ts'
 import { UsageError } from '../../base/errors.ts'
 import { looksLikeFile } from '../../judge/user-file.ts'
 import { planRun, resolveWorkloadName } from '../../run/plan.ts'
@@ -91,7 +95,7 @@ export const loadRecordedRun = async (
     'knownBug' in stored ? readKnownBug(stored.knownBug, isControl, asked) : readFolder(stored)
   requireTrust(
     source.place,
-    listExternalCode({ ...source.code, ...defined({ backend: asked }) }),
+    listExternalCode({ ...source.code, ...omitUndefined({ backend: asked }) }),
     { ...named, backend: asked },
     named.command,
   )
@@ -101,11 +105,11 @@ export const loadRecordedRun = async (
     source.specify(found)
   const request = {
     ...recorded,
-    ...defined({ image: named.image, workload: chosen.workloadFile }),
+    ...omitUndefined({ image: named.image, workload: chosen.workloadFile }),
   }
   // Check the options of the workload that will actually run, whatever name the recorded file gives it.
   const workload = request.workload && resolveWorkloadName(request.workload, found.catalog)
-  const code = { ...source.code, ...found.spec, ...defined({ workload }) }
+  const code = { ...source.code, ...found.spec, ...omitUndefined({ workload }) }
   const texts = listTextOptions(code, found.catalog, options)
   requireTrust(source.place, texts, {})
   // Early findings name no backend.
@@ -114,7 +118,7 @@ export const loadRecordedRun = async (
   const run = planRun(
     {
       ...request,
-      ...defined(parameters),
+      ...omitUndefined(parameters),
       ...found.spec,
       backend: asked ?? backend,
       options: { ...request.options, ...options },
@@ -124,7 +128,7 @@ export const loadRecordedRun = async (
   // The user may have named other images than the file does, so check the backend for the run that will take place.
   const backends = listExternalCode(run).filter(({ kind }) => kind === 'backend')
   requireTrust(source.place, backends, { backend: asked }, named.command)
-  requireAccepted(toDemand(run, found), run.backend)
+  requireCompatibleBackend(toRunRequirements(run, found), run.backend)
   return {
     found,
     run,
@@ -135,9 +139,9 @@ export const loadRecordedRun = async (
         listExternalCode(run),
         listExternalCode({ ...recorded, ...source.code }),
       ) ||
-      Object.keys({ ...defined(parameters), ...options }).length > 0,
+      Object.keys({ ...omitUndefined(parameters), ...options }).length > 0,
     ...('folder' in stored && { folder: stored.folder }),
-    ...defined({ anomaly: source.anomaly }),
+    ...omitUndefined({ anomaly: source.anomaly }),
     differences: [
       ...(source.findDifferences?.(found) ?? []),
       ...noteIgnoredVariables(source.code, chosen),
@@ -163,8 +167,8 @@ const chooseSystem = (code: Source['code'], named: UserNamedCode): SystemSpec =>
   const userSystem = named.system?.(workload) ?? code.userSystem
   const workloadFile = code.workloadFile && (named.workload ?? code.workloadFile)
   const plugIns = named.plugIns?.slice() ?? code.plugIns
-  const spec = { system, ...defined({ userSystem, workloadFile, plugIns }) }
-  const withVariables = { ...spec, ...defined({ variables: code.variables }) }
+  const spec = { system, ...omitUndefined({ userSystem, workloadFile, plugIns }) }
+  const withVariables = { ...spec, ...omitUndefined({ variables: code.variables }) }
   return hasTrustedVariables(withVariables) ? withVariables : spec
 }
 
@@ -191,7 +195,7 @@ const readKnownBug = (bug: KnownBug, isControl: boolean, backend?: BackendName):
   place: bug.title,
   code: { system: bug.system },
   anomaly: bug.anomaly,
-  specify: () => ({ backend: 'docker', ...specifyKnownBug(bug, isControl, backend) }),
+  specify: () => ({ backend: 'docker', ...buildKnownBugSpec(bug, isControl, backend) }),
 })
 
 const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>): Source => {
@@ -214,11 +218,11 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
   const planFor = ({ spec }: ResolvedSystem) => ({ ...plan, system: spec.system })
   return {
     place: planFile!,
-    code: { ...plan, ...defined({ variables }) },
+    code: { ...plan, ...omitUndefined({ variables }) },
     anomaly: plan.violates.anomaly,
     specify: (found) => ({
       ...findingToRequest(planFor(found), found.catalog),
-      ...defined({ planFile }),
+      ...omitUndefined({ planFile }),
     }),
     findDifferences: (found) => listChangesSinceFinding(planFor(found), found.catalog),
   }

@@ -5,7 +5,7 @@ import { readRun } from '../../../results/read-run.ts'
 import { listRegularFiles, readRegularFile } from '../../../results/regular-file.ts'
 import { logExcerpt } from '../../../results/report/log-excerpt.ts'
 import { files, withFileError } from '../../../results/store.ts'
-import { catchMessages, UsageError } from '../../base/errors.ts'
+import { collectErrorMessages, UsageError } from '../../base/errors.ts'
 import { readHistoryLines } from '../minimize/divergence.ts'
 
 export type StopAt = { readonly event: number } | { readonly ns: number } | { readonly log: RegExp }
@@ -15,7 +15,7 @@ export const parseStopAt = (text: string): StopAt => {
   const [, event] = /^event:(\d{1,9})$/.exec(text) ?? []
   if (event !== undefined) return { event: Number(event) }
   const [, pattern] = /^log:(.+)$/.exec(text) ?? []
-  const [wrong] = catchMessages(() => new RegExp(pattern ?? ''))
+  const [wrong] = collectErrorMessages(() => new RegExp(pattern ?? ''))
   if (wrong !== undefined) throw new UsageError(`--stop-at ${text}: ${wrong}`)
   if (pattern !== undefined) return { log: new RegExp(pattern) }
   const time = parseOption(

@@ -4,10 +4,10 @@ import type { RunResult } from '../../executor/executor.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
 
 /** What a run covers, if its fault takes effect. */
-export type Goal = Pick<FaultPoint, 'unit' | 'place' | 'way'>
+export type CoverageGoal = Pick<FaultPoint, 'unit' | 'place' | 'way'>
 
 /** Tasks of one kind, such as the single faults of one set of calls. Each of them puts the others back, by its length. */
-export class Lane {
+export class TaskGroup {
   spentS = 0
 }
 
@@ -23,8 +23,8 @@ const rankOf = (task: Task | undefined): number =>
 export interface Task {
   /** Tasks with a lower rank come first, and of equal ones the oldest. */
   readonly rank: number
-  readonly lanes?: readonly Lane[]
-  readonly goal?: Goal
+  readonly lanes?: readonly TaskGroup[]
+  readonly goal?: CoverageGoal
   plan(): RunRecord
   learn(result: RunResult): void
 }
@@ -40,10 +40,10 @@ export interface UnitCoverage {
   readonly left: number
 }
 
-export class Agenda {
+export class SweepQueue {
   private readonly waiting = new Map<string, Task>()
   private readonly taken = new Set<string>()
-  private readonly goals = new Map<string, Goal & { isCovered: boolean }>()
+  private readonly goals = new Map<string, CoverageGoal & { isCovered: boolean }>()
   private anonymous = 0
 
   /** @param key tasks with the same key do the same. Only the one with the lowest rank runs */
@@ -51,8 +51,8 @@ export class Agenda {
     if (this.taken.has(key) || (this.waiting.get(key)?.rank ?? Infinity) <= task.rank) return
     this.waiting.delete(key)
     this.waiting.set(key, task)
-    if (task.goal && !this.goals.has(nameGoal(task.goal)))
-      this.goals.set(nameGoal(task.goal), { ...task.goal, isCovered: false })
+    if (task.goal && !this.goals.has(toGoalKey(task.goal)))
+      this.goals.set(toGoalKey(task.goal), { ...task.goal, isCovered: false })
   }
 
   /** The rank of the next task; infinite if there is none. */
@@ -68,8 +68,8 @@ export class Agenda {
     return task
   }
 
-  cover(goal: Goal): void {
-    this.goals.get(nameGoal(goal))!.isCovered = true
+  cover(goal: CoverageGoal): void {
+    this.goals.get(toGoalKey(goal))!.isCovered = true
   }
 
   get hasGoals(): boolean {
@@ -77,8 +77,8 @@ export class Agenda {
   }
 
   /** Whether any task has had this goal. */
-  has(goal: Goal): boolean {
-    return this.goals.has(nameGoal(goal))
+  has(goal: CoverageGoal): boolean {
+    return this.goals.has(toGoalKey(goal))
   }
 
   measure(): readonly UnitCoverage[] {
@@ -100,4 +100,5 @@ export class Agenda {
   }
 }
 
-export const nameGoal = ({ unit, place, way = '' }: Goal): string => `${unit}\n${place}\n${way}`
+export const toGoalKey = ({ unit, place, way = '' }: CoverageGoal): string =>
+  `${unit}\n${place}\n${way}`

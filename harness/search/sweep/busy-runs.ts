@@ -8,7 +8,7 @@ import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { FaultPoint, Recording } from '../../plugin/recording.ts'
 import { roundSeconds } from '../../run/schedule/times.ts'
-import type { Goal } from './agenda.ts'
+import type { CoverageGoal } from './agenda.ts'
 
 export const SLOWING_FAULTS = ['slow', 'disk-slow']
 
@@ -33,7 +33,7 @@ const SLOWDOWNS: readonly Slowdown[] = [
 ]
 
 export interface BusyRun {
-  readonly goal: Goal
+  readonly goal: CoverageGoal
   readonly rank: number
   readonly episodes: PlannedEpisode[]
   readonly timeLimitS: number
@@ -83,7 +83,7 @@ const SERIES_RANK = { first: 0.05, further: 0.1 }
  * Lists runs with a series of episodes of one fault: one for each frequent place, the likeliest first.
  * @param points those of this fault in the sample
  */
-export const listSeries = (
+export const listRepeatedFaultRuns = (
   sample: RunRecord,
   fault: string,
   points: readonly FaultPoint[],

@@ -8,7 +8,7 @@ import { planRun } from '../../run/plan.ts'
 import { Progress } from '../../run/progress.ts'
 import { runInMemory } from '../../run/simulate.ts'
 import { drawRun } from '../hunt/draw.ts'
-import { type CallSet, rebindResults, Sample } from './call-sets.ts'
+import { type CallSet, rebindResults, SampledRun } from './call-sets.ts'
 import { toPlannedCall, toSchedule, toScript } from './script.ts'
 
 type Row = readonly [f: string, value: Json, result?: Json, key?: number]
@@ -25,7 +25,7 @@ const toCalls = (rows: readonly Row[]): readonly RecordedOperation[] =>
     result,
   }))
 
-const choose = (rows: readonly Row[]) => new Sample(toCalls(rows), ['get']).chooseSets()
+const choose = (rows: readonly Row[]) => new SampledRun(toCalls(rows), ['get']).chooseSets()
 const find = (sets: readonly CallSet[], at: number) => sets.find(({ call }) => call.at === at)!
 const times = (calls: readonly RecordedOperation[]) => calls.map(({ at }) => at)
 
@@ -117,7 +117,7 @@ test.each([...workloads])(
     const recorder = new RunRecorder(sample.concurrency)
     const follower = recorder.follow(new Progress('quiet'))
     for (const event of (await runInMemory(sample, catalog)).history) follower.handleEvent(event)
-    const sets = new Sample(
+    const sets = new SampledRun(
       recorder.finish().calls,
       catalog.workloads.get(workload)!.safe,
     ).chooseSets()

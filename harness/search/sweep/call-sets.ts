@@ -6,12 +6,12 @@
 import type { RecordedOperation } from '../../plugin/recording.ts'
 import { findSetupCalls } from '../minimize/reductions.ts'
 import {
-  findBorrowedFields,
+  findDataDependencies,
   isRepeat,
   listLeaves,
-  listOrigins,
-  listTraits,
-  RELATED,
+  listReusedResults,
+  listValueFeatures,
+  MIN_RELATED_SCORE,
   replaceLeaves,
   type SampledCall,
   scoreRelation,
@@ -55,7 +55,7 @@ export const isOverwrite = ({ before, call }: CallSet): boolean => {
   return call.key !== undefined && last?.f === call.f && !isRepeat(last, call)
 }
 
-export class Sample {
+export class SampledRun {
   private readonly calls: readonly Call[]
   private readonly setUp: readonly Call[]
   private readonly readyS: number
@@ -70,7 +70,7 @@ export class Sample {
       ({ outcome, endS }) => outcome !== 'ok' && endS <= (firstOk?.at ?? 0),
     )
     this.readyS = wasRefused ? firstOk!.at : 0
-    const calls = findBorrowedFields(recorded.filter(({ at }) => at >= this.readyS))
+    const calls = findDataDependencies(recorded.filter(({ at }) => at >= this.readyS))
     this.calls = calls
     this.setUp = calls.length === 0 ? [] : (findSetupCalls(calls) as readonly Call[])
   }
@@ -121,19 +121,20 @@ export class Sample {
     )
     // Two equal writes hide their order, so an equal call races only as a retry, or if no other call is related.
     const best = groupByF(possible).map(
-      (group) => findBest(group, (other) => (isRepeat(call, other) ? RELATED / 3 : score(other)))!,
+      (group) =>
+        findBest(group, (other) => (isRepeat(call, other) ? MIN_RELATED_SCORE / 3 : score(other)))!,
     )
     const repeats = this.isRead(call) ? [] : others.filter((other) => isRepeat(call, other))
     const retry = repeats.find((other) => possible.includes(other))
     const rivals = [...new Set([...best, ...(retry ? [retry] : [])])].map((rival) => ({
       call: rival,
-      isRelated: scoreRelation(call, rival) >= RELATED,
+      isRelated: scoreRelation(call, rival) >= MIN_RELATED_SCORE,
     }))
     // The final reads of a run cover its keys.
     const reads = call.key === undefined ? this.calls.filter((other) => this.isRead(other)) : []
     const looks = groupByF(reads)
       .map((group) => findBest(group, score)!)
-      .filter((read) => scoreRelation(call, read) >= RELATED)
+      .filter((read) => scoreRelation(call, read) >= MIN_RELATED_SCORE)
     return {
       readyS: this.readyS,
       before,
@@ -153,7 +154,7 @@ export class Sample {
   /** The earlier writes to its key. Without keys, the last related write of each `f`, and the calls that its input came from. */
   private listPrerequisites(call: Call): readonly Call[] {
     const earlier = this.listEarlierWrites(call)
-    const related = earlier.filter((other) => scoreRelation(call, other) >= RELATED)
+    const related = earlier.filter((other) => scoreRelation(call, other) >= MIN_RELATED_SCORE)
     const chosen = new Set(
       call.key === undefined
         ? groupByF(related.toReversed()).map(
@@ -163,7 +164,7 @@ export class Sample {
     )
     for (const later of chosen) {
       const origin = earlier.findLast(
-        (other) => other.at < later.at && listOrigins(other, later).length > 0,
+        (other) => other.at < later.at && listReusedResults(other, later).length > 0,
       )
       if (origin !== undefined) chosen.add(origin)
     }
@@ -176,11 +177,11 @@ const listFeatures = ({ before, call, rivals }: CallSet): Map<string, number> =>
   const { f, key, value, outcome } = call
   const last = before.at(-1)?.f ?? 'nothing'
   const close = rivals.flatMap(({ call: rival }) =>
-    scoreRelation(call, rival) >= 2 * RELATED ? [rival.f] : [],
+    scoreRelation(call, rival) >= 2 * MIN_RELATED_SCORE ? [rival.f] : [],
   )
   const features: readonly (readonly [string, number])[] = [
     ['', 0],
-    ...listTraits(value).map((trait) => [`with ${trait}`, 0.1] as const),
+    ...listValueFeatures(value).map((trait) => [`with ${trait}`, 0.1] as const),
     ...close.map((rival) => [`against ${rival}`, 0.1] as const),
     [`after ${last}`, 0.1],
     // A system may treat keys differently, as shards do.
@@ -212,7 +213,7 @@ export const rebindResults = (
     const changes = new Map(
       all
         .slice(place + 1)
-        .flatMap((later) => listOrigins(origin, later))
+        .flatMap((later) => listReusedResults(origin, later))
         .flatMap(({ path, value }) => {
           const now = listLeaves(result).find((leaf) => leaf.path === path)?.value ?? value
           return now === value ? [] : [[value, now] as const]

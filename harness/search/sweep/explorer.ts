@@ -24,20 +24,20 @@ import type { Topology } from '../../plugin/topology.ts'
 import { planRun } from '../../run/plan.ts'
 import { isBefore } from '../../run/schedule/times.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
-import { type Agenda, type Goal, Lane, nameGoal } from './agenda.ts'
-import { listSeries, listSlowedRuns } from './busy-runs.ts'
-import { type CallSet, isOverwrite, rebindResults, Sample } from './call-sets.ts'
-import { listPairs, listRestarts, ORDER, RESTART } from './orders.ts'
+import { type CoverageGoal, type SweepQueue, TaskGroup, toGoalKey } from './agenda.ts'
+import { listRepeatedFaultRuns, listSlowedRuns } from './busy-runs.ts'
+import { type CallSet, isOverwrite, rebindResults, SampledRun } from './call-sets.ts'
+import { listRestartRaces, listRivalCallRaces, ORDER, RESTART } from './orders.ts'
 import {
   findEndOfFaults,
-  type Point,
+  type NamedFaultPoint,
   type Script,
   toEpisode,
   toPlannedCall,
   toSchedule,
   toScript,
 } from './script.ts'
-import { isSample, Shares } from './shares.ts'
+import { BudgetAllocator, isSample } from './shares.ts'
 
 /** A run watches the system for this long after its call, and longer while new requests appear; s. */
 const WATCH_S = { usual: 3, longest: 12 }
@@ -84,7 +84,7 @@ export interface ExplorerOptions {
   readonly otherFaults: readonly string[]
   readonly topology: Topology
   readonly catalog: Catalog
-  readonly agenda: Agenda
+  readonly agenda: SweepQueue
   /** Is added to the rank of all runs. */
   readonly rank: number
 }
@@ -101,14 +101,14 @@ interface Probe {
 }
 
 export class Explorer {
-  private sample: Sample | undefined
+  private sample: SampledRun | undefined
   /** The places that a run without calls has, and those that any run has had. */
   private readonly background = new Set<string>()
   private readonly known = new Set<string>()
   private readonly families = new Map<string, readonly string[]>()
   /** Probes that find no new place put the remaining ones back. */
-  private readonly probes = new Lane()
-  private readonly shares = new Shares()
+  private readonly probes = new TaskGroup()
+  private readonly shares = new BudgetAllocator()
   /** The goals that this configuration has had first. */
   private readonly own = new Set<string>()
 
@@ -131,7 +131,7 @@ export class Explorer {
     if (!recording.calls.some(({ outcome }) => outcome === 'ok')) return
     // A program offers no place for a fault unless it syncs. Otherwise its files may be mere logs, and it promises no restart.
     if (testsProgram(run) && !recording.events.some(({ type }) => type === 'sync')) return
-    this.sample = new Sample(recording.calls, catalog.workloads.get(run.workload)!.safe)
+    this.sample = new SampledRun(recording.calls, catalog.workloads.get(run.workload)!.safe)
     for (const set of this.sample.chooseSets()) this.addSet(set)
     const calls = recording.calls.map((call) => toPlannedCall(call, call.at))
     const script = {
@@ -148,7 +148,7 @@ export class Explorer {
     const { sample, faults, otherFaults, catalog, agenda } = this.options
     const points = this.listPoints(recording, script, sample.timeLimitS)
     const series = [...faults.keys()].flatMap((name) =>
-      listSeries(
+      listRepeatedFaultRuns(
         sample,
         name,
         points.filter(({ fault }) => fault === name),
@@ -243,7 +243,7 @@ export class Explorer {
     }
   }
 
-  private findRankInFamily({ place, family = place }: Point): number {
+  private findRankInFamily({ place, family = place }: NamedFaultPoint): number {
     const places = this.families.get(family) ?? []
     if (!places.includes(place)) this.families.set(family, [...places, place])
     return PENALTY.relative * this.families.get(family)!.indexOf(place)
@@ -258,7 +258,7 @@ export class Explorer {
     return whole.before.length > set.before.length ? whole : undefined
   }
 
-  private addBranch(script: Script, point: Point, rank: number): void {
+  private addBranch(script: Script, point: NamedFaultPoint, rank: number): void {
     const { unit, place, way, at, actsAt = at } = point
     const episode = toEpisode(point)
     // Two episodes of one fault cannot overlap.
@@ -285,27 +285,32 @@ export class Explorer {
     this.addProbe({ script, rank: rank + PENALTY.secondFault, untilS })
   }
 
-  private addOrders(set: CallSet, point: Point, rank: number, isBackground: boolean): void {
+  private addOrders(
+    set: CallSet,
+    point: NamedFaultPoint,
+    rank: number,
+    isBackground: boolean,
+  ): void {
     const { topology, otherFaults } = this.options
     const held = { set, point, isBackground }
     const mayRestart = otherFaults.includes(RESTART) && !isBackground
     for (const { goal, script, penalty, wayRank } of [
-      ...listPairs(held, (call) => this.sample!.isRead(call)),
-      ...(mayRestart ? listRestarts(held, topology) : []),
+      ...listRivalCallRaces(held, (call) => this.sample!.isRead(call)),
+      ...(mayRestart ? listRestartRaces(held, topology) : []),
     ])
       this.addGoal(goal, script, [rank + penalty, wayRank])
   }
 
   /** @param wayRank that of the way to fail; `rank` is that of the place */
   private addGoal(
-    goal: Goal,
+    goal: CoverageGoal,
     script: Script,
     [rank, wayRank]: readonly [number, number],
     learn?: (seen: Recording) => void,
   ): void {
     const { agenda, sample } = this.options
     const share = this.shares.find(goal, script, wayRank)
-    const name = nameGoal(goal)
+    const name = toGoalKey(goal)
     if (!agenda.has(goal)) this.own.add(name)
     agenda.add(
       {
@@ -325,7 +330,11 @@ export class Explorer {
     )
   }
 
-  private listPoints(recording: Recording, { fromS }: Script, untilS: number): readonly Point[] {
+  private listPoints(
+    recording: Recording,
+    { fromS }: Script,
+    untilS: number,
+  ): readonly NamedFaultPoint[] {
     const { faults, topology, sample } = this.options
     const mayLoseWrites = sample.userSystem === undefined && sample.claim.model === 'best-effort'
     return [...faults].flatMap(([fault, declared]) =>

@@ -2,10 +2,10 @@
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
-import type { Goal } from './agenda.ts'
+import type { CoverageGoal } from './agenda.ts'
 import type { CallSet } from './call-sets.ts'
 import { isRepeat, type SampledCall } from './relations.ts'
-import { type Point, type Script, toEpisode, toPlannedCall, toScript } from './script.ts'
+import { type NamedFaultPoint, type Script, toEpisode, toPlannedCall, toScript } from './script.ts'
 
 export const ORDER = 'order of two calls'
 export const RESTART = 'kill'
@@ -22,13 +22,13 @@ const PENALTY = { unrelatedRival: 1.5, readingRival: 0.8, longHold: 0.3, restart
 
 export interface HeldCall {
   readonly set: CallSet
-  readonly point: Point
+  readonly point: NamedFaultPoint
   /** Whether the point also exists without any call. */
   readonly isBackground: boolean
 }
 
-export interface Order {
-  readonly goal: Goal
+export interface RaceScript {
+  readonly goal: CoverageGoal
   readonly script: Script
   /** Is added to the rank of the place. */
   readonly penalty: number
@@ -36,15 +36,15 @@ export interface Order {
   readonly wayRank: number
 }
 
-const holdFor = (point: Point, holdS: number): PlannedEpisode => ({
+const holdFor = (point: NamedFaultPoint, holdS: number): PlannedEpisode => ({
   ...toEpisode(point),
   for: roundToTenthMs((point.actsAt ?? point.at) - point.at + holdS),
 })
 
-export const listPairs = (
+export const listRivalCallRaces = (
   { set, point, isBackground }: HeldCall,
   isRead: (call: SampledCall) => boolean,
-): readonly Order[] => {
+): readonly RaceScript[] => {
   const script = toScript(set)
   const { at, actsAt = at, pairRank = 0 } = point
   const isOfTimer = actsAt > script.fromS + (set.call.endS - set.call.at) + TIMER_S
@@ -74,10 +74,10 @@ export const listPairs = (
  * Restarts the last node of each service meanwhile. What a process does at its start, such as a recovery or a cleanup, then meets work
  * that is half done. A service that others depend on is left out, because its restart would only fail the call.
  */
-export const listRestarts = (
+export const listRestartRaces = (
   { set, point }: HeldCall,
   { members, dependencies = [] }: Topology,
-): readonly Order[] => {
+): readonly RaceScript[] => {
   const { at, actsAt = at, pairRank = 0 } = point
   const nodes = new Map(members.map(({ name, role, service = role }) => [service, name]))
   for (const { to } of dependencies) nodes.delete(to)

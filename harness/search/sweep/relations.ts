@@ -40,12 +40,13 @@ export const replaceLeaves = (value: Json, by: ReadonlyMap<Json, Json>): Json =>
 /**
  * Lists what may send a value down another path in the code: its fields, flags and words, and whether a number is zero. IDs and
  * amounts are left out.
- * @example listTraits({ job: 7, delayMs: 0, stages: ['child', 'step'] }) // ['job', 'delayMs=0', 'stages=child', 'stages=step']
+ * @example listValueFeatures({ job: 7, delayMs: 0, stages: ['child', 'step'] }) // ['job', 'delayMs=0', 'stages=child', 'stages=step']
  */
-export const listTraits = (value: Json, field = ''): readonly string[] => {
-  if (Array.isArray(value)) return [...new Set(value.flatMap((part) => listTraits(part, field)))]
+export const listValueFeatures = (value: Json, field = ''): readonly string[] => {
+  if (Array.isArray(value))
+    return [...new Set(value.flatMap((part) => listValueFeatures(part, field)))]
   if (typeof value === 'object' && value !== null)
-    return Object.entries(value).flatMap(([name, part]) => listTraits(part, name))
+    return Object.entries(value).flatMap(([name, part]) => listValueFeatures(part, name))
   const isId = typeof value === 'number' ? value !== 0 : /\d|.{25}/.test(`${value}`)
   return [isId ? field : `${field}=${value}`]
 }
@@ -69,7 +70,9 @@ const listNewLeaves = ({ outcome, value, result }: RecordedOperation): readonly 
 /** A few small numbers are equal by chance. So a field passes results on only if it does so nearly always, with several values. */
 const BORROWING = { share: 0.8, values: 3 }
 
-export const findBorrowedFields = (calls: readonly RecordedOperation[]): readonly SampledCall[] => {
+export const findDataDependencies = (
+  calls: readonly RecordedOperation[],
+): readonly SampledCall[] => {
   const returned = calls.map((call) => new Set(listNewLeaves(call).map(({ value }) => value)))
   const uses = calls.flatMap(({ f, value, at }) =>
     listLeaves(value).map((leaf) => ({
@@ -100,14 +103,14 @@ export const findBorrowedFields = (calls: readonly RecordedOperation[]): readonl
 }
 
 /** The numbers and texts of a later call that an earlier call has returned. */
-export const listOrigins = (earlier: SampledCall, later: SampledCall): readonly Leaf[] => {
+export const listReusedResults = (earlier: SampledCall, later: SampledCall): readonly Leaf[] => {
   if (earlier.f === later.f || later.borrowed.length === 0) return []
   const wanted = listLeaves(later.value).filter(({ path }) => later.borrowed.includes(path))
   return listNewLeaves(earlier).filter(({ value }) => wanted.some((leaf) => leaf.value === value))
 }
 
 /** From this score on, two calls probably touch the same thing. */
-export const RELATED = 1
+export const MIN_RELATED_SCORE = 1
 
 /**
  * Scores how likely two calls touch the same thing: 0 if nothing says so. Calls with keys do if their keys are equal. Equal values
@@ -120,9 +123,11 @@ export const scoreRelation = (one: SampledCall, other: SampledCall): number => {
     const equal = theirs.filter((leaf) => leaf.value === value)
     if (equal.length === 0) return 0
     // Small numbers are often equal by chance.
-    return typeof value === 'string' || equal.some((leaf) => leaf.field === field) ? RELATED : 0.3
+    return typeof value === 'string' || equal.some((leaf) => leaf.field === field)
+      ? MIN_RELATED_SCORE
+      : 0.3
   })
-  const origins = listOrigins(one, other).length + listOrigins(other, one).length
-  const base = one.key !== undefined && one.key === other.key ? RELATED : 0
-  return scores.reduce((sum, score) => sum + score, base + RELATED * Math.min(1, origins))
+  const origins = listReusedResults(one, other).length + listReusedResults(other, one).length
+  const base = one.key !== undefined && one.key === other.key ? MIN_RELATED_SCORE : 0
+  return scores.reduce((sum, score) => sum + score, base + MIN_RELATED_SCORE * Math.min(1, origins))
 }

@@ -19,9 +19,9 @@ export interface Script {
   readonly fromS: number
 }
 
-export type Point = FaultPoint & { readonly fault: string }
+export type NamedFaultPoint = FaultPoint & { readonly fault: string }
 
-export const toEpisode = ({ at, for: length, fault, plan }: Point): PlannedEpisode => ({
+export const toEpisode = ({ at, for: length, fault, plan }: NamedFaultPoint): PlannedEpisode => ({
   at,
   for: length,
   fault,

@@ -4,7 +4,7 @@
  * and gets a smaller share, but it does not wait until the likely ones are used up.
  */
 import type { Recording } from '../../plugin/recording.ts'
-import { type Goal, Lane } from './agenda.ts'
+import { type CoverageGoal, TaskGroup } from './agenda.ts'
 import type { Script } from './script.ts'
 
 const MAX_SMALL_CALLS = 12
@@ -27,19 +27,19 @@ const estimateCostS = (recording: Recording | undefined): number => {
   return Math.max(1, requests.at(-1)?.at ?? 0) + REQUEST_S * requests.length
 }
 
-export interface Share {
+export interface BudgetShare {
   /** Is added to the rank of the run. */
   readonly rank: number
-  readonly lanes: readonly Lane[]
+  readonly lanes: readonly TaskGroup[]
   /** Counts the run, once it has ended. */
   charge(recording: Recording | undefined): void
 }
 
-export class Shares {
-  private readonly lanes = new Map<string, Lane>()
+export class BudgetAllocator {
+  private readonly lanes = new Map<string, TaskGroup>()
 
   /** @param wayRank 0 for the likeliest way to fail, and 2 for one that seldom finds a bug */
-  find({ unit }: Goal, script: Script, wayRank: number): Share {
+  find({ unit }: CoverageGoal, script: Script, wayRank: number): BudgetShare {
     const { calls, episodes } = script
     const { fault, for: lengthS } = episodes.at(-1)!
     // The runs of the sample differ in their lengths, and still form one lane.
@@ -56,9 +56,9 @@ export class Shares {
     }
   }
 
-  private findLane(parts: readonly unknown[]): Lane {
+  private findLane(parts: readonly unknown[]): TaskGroup {
     const name = parts.join()
-    if (!this.lanes.has(name)) this.lanes.set(name, new Lane())
+    if (!this.lanes.has(name)) this.lanes.set(name, new TaskGroup())
     return this.lanes.get(name)!
   }
 }

@@ -13,10 +13,10 @@ import type { Fault } from '../../plugin/fault.ts'
 import type { System } from '../../plugin/system.ts'
 import { planRun } from '../../run/plan.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
-import { drawRun, type Hunt, hasOwnSchedule, possibleFaults } from '../hunt/draw.ts'
+import { drawRun, type Hunt, hasUserSchedule, possibleFaults } from '../hunt/draw.ts'
 import { RESTART_ABILITIES } from '../hunt/knowledge.ts'
-import { Variety } from '../hunt/variety.ts'
-import { Agenda, type Task, type UnitCoverage } from './agenda.ts'
+import { PairwiseSampler } from '../hunt/variety.ts'
+import { SweepQueue, type Task, type UnitCoverage } from './agenda.ts'
 import { SLOWING_FAULTS } from './busy-runs.ts'
 import { Explorer } from './explorer.ts'
 import { RESTART } from './orders.ts'
@@ -30,7 +30,7 @@ const CONFIGURATION_RANK = 0.3
 
 /** Returns the faults that a hunt can search systematically; none if it has a schedule of its own, or another backend. */
 export const listSweptFaults = (hunt: Hunt, catalog: Catalog): ReadonlyMap<string, Fault> => {
-  if (!backends[hunt.backend].isInspectable || hasOwnSchedule(hunt)) return new Map()
+  if (!backends[hunt.backend].isInspectable || hasUserSchedule(hunt)) return new Map()
   const names = [...catalog.faults].flatMap(([name, { listPoints }]) => (listPoints ? [name] : []))
   return new Map(
     keepPossible(names, hunt, catalog).map((name) => [name, catalog.faults.get(name)!]),
@@ -51,9 +51,9 @@ const keepPossible = (
 }
 
 export class Sweep {
-  private readonly agenda = new Agenda()
+  private readonly agenda = new SweepQueue()
   private readonly running = new Map<RunRecord, Task>()
-  private readonly variety: Variety
+  private readonly variety: PairwiseSampler
   private readonly system: System
   private readonly configurations = new Set<string>()
   private hasNewConfigurations = true
@@ -65,7 +65,7 @@ export class Sweep {
     private readonly seed: number,
   ) {
     this.system = requirePlugIn('system', catalog.systems, hunt.system)
-    this.variety = new Variety(hunt, catalog)
+    this.variety = new PairwiseSampler(hunt, catalog)
   }
 
   /** The rank of the next run: 0 for the likeliest faults, 2 for those that seldom find a bug, and infinite if there is none. */

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { z } from 'zod'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import { findBestIssue } from '../../run/schedule/check.ts'
 import { ComposeDocument, type YamlPath } from './document.ts'
 import { type ComposeEnvironment, readProjectFile } from './environment.ts'
@@ -182,7 +182,7 @@ const extendService = (name: string, place: ExtendsContext, chain: readonly stri
   const there = typeof file === 'string' ? readServicesFrom(file, place, refuse) : place
   if (!Object.hasOwn(there.services, from))
     throw refuse(
-      `unknown service ${JSON.stringify(from)}${suggestion(from, Object.keys(there.services))}`,
+      `unknown service ${JSON.stringify(from)}${formatDidYouMean(from, Object.keys(there.services))}`,
     )
   const step = `${resolve(there.file)} ${from}`
   if (chain.includes(step)) throw refuse(`${from} extends itself`)

@@ -2,7 +2,7 @@
  * Chooses one of the compose file's networks for the run, with its subnet and the services' fixed addresses. A node is on
  * only one network, so if there are several, schism takes the network in which the most services have a fixed address.
  */
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import { parseCidr, rangesOverlap } from '../../base/addresses.ts'
 import type { FixedAddresses, NetworkPlan } from '../../plugin/container.ts'
 import type { ComposeProject } from './read.ts'
@@ -24,7 +24,11 @@ export const planNetwork = (
     participants.findIndex((one) => one.service === service) === at
   return {
     ipv6: all.some((name) => file.network(name).enable_ipv6 === true),
-    ...defined({ ipv4Subnet: ipv4?.subnet, ipv4Gateway: ipv4?.gateway, ipv6Subnet: ipv6?.subnet }),
+    ...omitUndefined({
+      ipv4Subnet: ipv4?.subnet,
+      ipv4Gateway: ipv4?.gateway,
+      ipv6Subnet: ipv6?.subnet,
+    }),
     // A fixed address can go to only one container, so the service's first replica gets it.
     fixed: Object.fromEntries(
       participants
@@ -126,5 +130,5 @@ const namesOf = (file: ComposeProject, service: string): readonly string[] => {
 
 const addressesIn = (file: ComposeProject, service: string, network: string): FixedAddresses => {
   const { ipv4_address: ipv4, ipv6_address: ipv6 } = file.service(service).networks?.[network] ?? {}
-  return defined({ ipv4, ipv6 })
+  return omitUndefined({ ipv4, ipv6 })
 }

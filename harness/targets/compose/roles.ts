@@ -42,7 +42,7 @@ const firstFilled = (...lists: readonly (readonly string[])[]): readonly string[
   lists.find(({ length }) => length > 0) ?? []
 
 /** The application that the outside world calls: the first one with a published port, or else with any port. */
-export const findFrontService = (file: ComposeProject, preferred: readonly string[] = []) => {
+export const findEntryService = (file: ComposeProject, preferred: readonly string[] = []) => {
   const withPort = [...preferred, ...listByRole(file, 'application', 'database')].filter(
     (name) => listTcpPorts(file, name).length > 0,
   )
@@ -74,7 +74,7 @@ export const completeSelection = (
       ? servers.filter((name) => !mayBeOneShot(file, name))
       : listByRole(file, 'application')
   const services = firstFilled(asked.services, usual, servers, file.names)
-  const front = findFrontService(file, matchServices(file, services))
+  const front = findEntryService(file, matchServices(file, services))
   const usualClients =
     runs === 'commands'
       ? listByRole(file, 'idle')

@@ -4,7 +4,7 @@
  */
 import picomatch from 'picomatch'
 import { UsageError } from '../../base/errors.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import { type Dependency, JOB_ROLE, type Member } from '../../plugin/members.ts'
 import type { ComposeProject } from './read.ts'
 
@@ -131,7 +131,7 @@ const listDirectDependencies = (file: ComposeProject, name: string): readonly st
     if (!required) return []
     throw file.errorAt(
       ['services', name, key],
-      `unknown service ${JSON.stringify(service)}${suggestion(service, file.names)}`,
+      `unknown service ${JSON.stringify(service)}${formatDidYouMean(service, file.names)}`,
     )
   })
 }
@@ -171,7 +171,7 @@ export const matchServices = (
     const matched = file.selectable.filter((name) => matches(name) || matches(file.groupOf(name)))
     if (matched.length > 0) return matched
     throw new UsageError(
-      `${file.file}: no service matches ${JSON.stringify(glob)}${suggestion(glob, listGroups(file))}`,
+      `${file.file}: no service matches ${JSON.stringify(glob)}${formatDidYouMean(glob, listGroups(file))}`,
     )
   })
   return [...new Set(found.flat())]

@@ -3,10 +3,10 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
 import parseBytes from 'bytes'
-import { defined } from '../../../results/defined.ts'
-import { catchMessages } from '../../base/errors.ts'
+import { omitUndefined } from '../../../results/defined.ts'
+import { collectErrorMessages } from '../../base/errors.ts'
 import { addSecret } from '../../base/secrets.ts'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import type {
   BindMount,
   ContainerSettings,
@@ -37,7 +37,7 @@ export const buildNodeSpec = (
   return {
     argv: [...(entrypoint ?? []), ...(command ?? [])],
     env: file.variablesOf(place.service),
-    ...defined({ user: service.user, dataFolder, stopSignal: service.stop_signal }),
+    ...omitUndefined({ user: service.user, dataFolder, stopSignal: service.stop_signal }),
     settings: {
       ...(entrypoint === undefined ? { entryPoint: 'image' } : {}),
       ...settingsOf(service),
@@ -69,7 +69,7 @@ export const resolveImage = (file: ComposeProject, name: string): Image => {
       folder,
       dockerfile,
       args: file.valuesOf(args),
-      ...defined({ text, target: build.target, hosts: build.extra_hosts }),
+      ...omitUndefined({ text, target: build.target, hosts: build.extra_hosts }),
       ...(build.secrets === undefined ? {} : { secrets: buildSecretsOf(file, name) }),
     },
   }
@@ -120,7 +120,7 @@ const withoutBrackets = (host: string): string => host.replace(/\[(.*)\]$/, '$1'
 const settingsOf = (service: ComposeService): ContainerSettings => {
   const { sysctls, ulimits } = service
   const kernel = Object.entries(sysctls ?? {}).map(([key, value]) => [key, value ?? ''] as const)
-  return defined({
+  return omitUndefined({
     workingFolder: service.working_dir,
     hostname: service.hostname,
     domain: service.domainname,
@@ -204,7 +204,7 @@ const MAX_SECRET_BYTES = 2 ** 14
 const addSecretOf = (source: ReturnType<typeof sourceOf>): void => {
   if ('text' in source) addSecret(source.text)
   // Ignore read errors here. They are reported later, when the file is copied into the container.
-  else catchMessages(() => addSecretFile(source.path))
+  else collectErrorMessages(() => addSecretFile(source.path))
 }
 
 const addSecretFile = (path: string): void => {
@@ -227,7 +227,7 @@ const sourceOf = (
   if (from === undefined)
     throw file.errorAt(
       ['services', service, kind],
-      `unknown ${kind.slice(0, -1)} ${JSON.stringify(source)}${suggestion(source, file.namesOf(kind))}`,
+      `unknown ${kind.slice(0, -1)} ${JSON.stringify(source)}${formatDidYouMean(source, file.namesOf(kind))}`,
     )
   if (from.file !== undefined) {
     if (!existsSync(from.file)) throw file.errorAt([kind, source], `no file at ${from.file}`)

@@ -1,5 +1,5 @@
 /** Translates one container of a pod into a service of a compose file. */
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import type { YamlMap } from '../compose/merge.ts'
 import type { Probe } from './probes.ts'
 import { findPort, listServiceVariables, type Service } from './services.ts'
@@ -35,7 +35,7 @@ export const translateContainer = (
   const mounts = readMounts(context, variables)
   const isInit = initNumber !== undefined
   const probe = isInit || isJob ? undefined : readProbe(context, variables)
-  const fields = defined({
+  const fields = omitUndefined({
     image: container.image,
     entrypoint: command.length > 0 ? command : undefined,
     command: args,

@@ -19,13 +19,13 @@ import {
 } from './services.ts'
 import type { PodContainer } from './spec.ts'
 import {
+  type AddNotice,
   checkWorkload,
   listHooks,
-  type Remark,
-  remarkIgnoredFields,
   selectObjects,
+  warnIgnoredFields,
 } from './support.ts'
-import { chooseDataFolder, refuseNestedParts, toVolumeMount } from './volumes.ts'
+import { chooseDataFolder, rejectNestedSubPaths, toVolumeMount } from './volumes.ts'
 import { isWorkload, listPods, type Pod } from './workloads.ts'
 
 export interface Manifests {
@@ -39,7 +39,10 @@ export interface Manifests {
 }
 
 /** @returns undefined if the files are not manifests @throws UsageError that names the file, the line and the object */
-export const readManifests = (files: readonly string[], remark: Remark): Manifests | undefined => {
+export const readManifests = (
+  files: readonly string[],
+  remark: AddNotice,
+): Manifests | undefined => {
   const found = readObjects(files)
   if (found === undefined) return undefined
   const objects = selectObjects(found, remark)
@@ -51,7 +54,7 @@ export const readManifests = (files: readonly string[], remark: Remark): Manifes
   const services = readServices(objects, pods, remark)
   const all = pods.flatMap((pod) => translatePod(pod, objects, services))
   refuseRepeatedNames(all)
-  refuseNestedParts(all.flatMap(({ folders }) => folders))
+  rejectNestedSubPaths(all.flatMap(({ folders }) => folders))
   const described = all.map((one) => [one.name, describeService(one, all, services, remark)])
   return {
     sections: {
@@ -72,14 +75,14 @@ export const readManifests = (files: readonly string[], remark: Remark): Manifes
 const readPods = (
   object: ManifestObject,
   objects: readonly ManifestObject[],
-  remark: Remark,
+  remark: AddNotice,
 ): readonly Pod[] => {
   const pods = listPods(object)
   const workload = pods[0]?.workload
   if (workload === undefined) remark('not started, because it asks for no pods', object.name)
   else {
     checkWorkload(workload, objects)
-    remarkIgnoredFields(workload, remark)
+    warnIgnoredFields(workload, remark)
   }
   return pods
 }
@@ -121,7 +124,7 @@ const describeService = (
   one: TranslatedContainer,
   all: readonly TranslatedContainer[],
   services: readonly Service[],
-  remark: Remark,
+  remark: AddNotice,
 ): YamlMap => {
   const { pod, isInit, fields } = one
   const waits = listWaits(one, all, remark).map(([{ name }, state]) => [
@@ -146,7 +149,7 @@ type Wait = readonly [TranslatedContainer, 'started' | 'healthy' | 'completed_su
 const listWaits = (
   one: TranslatedContainer,
   all: readonly TranslatedContainer[],
-  remark: Remark,
+  remark: AddNotice,
 ): readonly Wait[] => {
   const { workload } = one.pod
   const previous = all[all.indexOf(one) - 1]

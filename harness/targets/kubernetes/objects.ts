@@ -15,7 +15,7 @@ interface Source {
 }
 
 /** A value in a manifest. */
-export class Place {
+export class ManifestValue {
   /**
    * @param title the kind and name of the object
    * @param root the path of the object in its document, which is not empty for the items of a list
@@ -27,8 +27,8 @@ export class Place {
     private readonly path: YamlPath = [],
   ) {}
 
-  at(...path: YamlPath): Place {
-    return new Place(this.source, this.title, this.root, [...this.path, ...path])
+  at(...path: YamlPath): ManifestValue {
+    return new ManifestValue(this.source, this.title, this.root, [...this.path, ...path])
   }
 
   /** Builds a one-line error: `file:line:column: Kind/name: path: message`. */
@@ -73,7 +73,7 @@ export interface ManifestObject {
   readonly name: string
   readonly namespace: string
   readonly annotations: Readonly<Record<string, string>>
-  readonly place: Place
+  readonly place: ManifestValue
   readonly value: unknown
 }
 
@@ -118,15 +118,18 @@ const readValue = (source: Source): unknown => {
   try {
     return source.document.toJS()
   } catch (cause) {
-    throw new Place(source, '', []).error(messageOf(cause))
+    throw new ManifestValue(source, '', []).error(messageOf(cause))
   }
 }
 
 const listObjects = (source: Source) => {
   const describe = (value: unknown, root: YamlPath) => {
-    const { apiVersion, kind, metadata } = new Place(source, '', root).parse(headerSchema, value)
+    const { apiVersion, kind, metadata } = new ManifestValue(source, '', root).parse(
+      headerSchema,
+      value,
+    )
     const group = apiVersion.includes('/') ? apiVersion.split('/')[0]! : ''
-    const place = new Place(source, `${kind}/${metadata.name}`, root)
+    const place = new ManifestValue(source, `${kind}/${metadata.name}`, root)
     return { group, kind, ...metadata, place, value }
   }
   const value = readValue(source)

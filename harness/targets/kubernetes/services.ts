@@ -5,7 +5,7 @@
 import type { PortRedirect } from '../../plugin/container.ts'
 import type { ManifestObject } from './objects.ts'
 import { type Container, nameSchema, networkServiceSchema } from './schema.ts'
-import type { Remark } from './support.ts'
+import type { AddNotice } from './support.ts'
 import type { Pod } from './workloads.ts'
 
 export type Service = ReturnType<typeof readServices>[number]
@@ -14,7 +14,7 @@ export type Service = ReturnType<typeof readServices>[number]
 export const readServices = (
   objects: readonly ManifestObject[],
   pods: readonly Pod[],
-  remark: Remark,
+  remark: AddNotice,
 ) => {
   const found = objects.filter(({ kind }) => kind === 'Service')
   const services = found.map(({ name, namespace, place, value }, at) => {

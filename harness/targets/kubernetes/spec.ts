@@ -1,5 +1,5 @@
 /** Adds to a container's specification the parts of a pod that a compose file cannot express. */
-import { defined } from '../../../results/defined.ts'
+import { omitUndefined } from '../../../results/defined.ts'
 import type { ContainerSettings, NodeSpec } from '../../plugin/container.ts'
 import type { Peer } from '../../plugin/members.ts'
 import type { Probe } from './probes.ts'
@@ -29,7 +29,7 @@ export const completeSpec = (
   const isLeftToEngine = isHelper && !settings.isOneShot
   const complete: NodeSpec = {
     ...spec,
-    ...defined({ dataFolder }),
+    ...omitUndefined({ dataFolder }),
     ...(isRestarted && !isLeftToEngine && { isSupervised: true }),
     settings: { ...spec.settings, ...settings, ...(isLeftToEngine && { restarts: true }) },
   }

@@ -4,7 +4,7 @@ import { accountSchema, bindingSchema, type Container, roleSchema } from './sche
 import type { Workload } from './workloads.ts'
 
 /** Adds a line that is shown before the run. @param about the workload that it concerns */
-export type Remark = (line: string, about?: string) => void
+export type AddNotice = (line: string, about?: string) => void
 
 const words = (text: string): readonly string[] => text.split(/\s+/)
 
@@ -28,7 +28,7 @@ const IGNORED_GROUPS =
 /** Returns the objects that `helm install` would create and that affect the pods. @throws UsageError for one that needs a cluster */
 export const selectObjects = (
   all: readonly ManifestObject[],
-  remark: Remark,
+  remark: AddNotice,
 ): readonly ManifestObject[] => {
   const ignored = new Set<string>()
   const used = all.filter((object) => {
@@ -150,7 +150,7 @@ const IGNORED_FIELDS: Readonly<Record<string, (container: Container) => boolean>
   preStop: ({ lifecycle }) => lifecycle.preStop,
 }
 
-export const remarkIgnoredFields = ({ spec, name }: Workload, remark: Remark): void => {
+export const warnIgnoredFields = ({ spec, name }: Workload, remark: AddNotice): void => {
   const containers = [...spec.initContainers, ...spec.containers]
   const keys = Object.entries(IGNORED_FIELDS).flatMap(([key, isSet]) =>
     containers.some(isSet) ? key : [],

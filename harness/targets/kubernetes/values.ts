@@ -2,8 +2,8 @@
 import { isUtf8 } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import { addSecret } from '../../base/secrets.ts'
-import { suggestion } from '../../base/suggestion.ts'
-import type { ManifestObject, Place } from './objects.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
+import type { ManifestObject, ManifestValue } from './objects.ts'
 import { type Container, type DownwardValue, dataSchema } from './schema.ts'
 import { POD_ADDRESS } from './spec.ts'
 import { findObject } from './support.ts'
@@ -14,7 +14,7 @@ export interface ContainerContext {
   readonly objects: readonly ManifestObject[]
   readonly pod: Pod
   readonly container: Container
-  readonly place: Place
+  readonly place: ManifestValue
 }
 
 type DataKind = 'ConfigMap' | 'Secret'
@@ -33,7 +33,7 @@ export const readData = (
   { objects, pod }: ContainerContext,
   kind: DataKind,
   { name, optional, keys }: Reference & { readonly keys?: readonly string[] | undefined },
-  place: Place,
+  place: ManifestValue,
 ): ReadonlyMap<string, string> => {
   const object = findObject(objects, kind, pod.workload.namespace, name)
   if (object === undefined) {
@@ -48,7 +48,7 @@ export const readData = (
     if (bytes === undefined && optional) return []
     if (bytes === undefined)
       throw place.error(
-        `${kind}/${name} has no key ${JSON.stringify(key)}${suggestion(key, [...all.keys()])}`,
+        `${kind}/${name} has no key ${JSON.stringify(key)}${formatDidYouMean(key, [...all.keys()])}`,
       )
     if (!isUtf8(bytes))
       throw place.error(
@@ -69,10 +69,10 @@ const decodeData = ({ kind, place, value }: ManifestObject): ReadonlyMap<string,
 }
 
 /** Reads a field of the pod or a resource of the container. @throws UsageError if schism does not know it */
-export const readDownward = (
+export const readDownwardApiValue = (
   { pod, container }: ContainerContext,
   { fieldRef, resourceFieldRef }: DownwardValue,
-  place: Place,
+  place: ManifestValue,
 ): string => {
   if (fieldRef !== undefined)
     return readField(pod, fieldRef.fieldPath, place.at('fieldRef', 'fieldPath'))
@@ -106,7 +106,7 @@ const parseThousandths = (quantity: string): number => {
   return Math.round(Number(digits) * 1000 * (binary ? 1024 : 1000) ** power)
 }
 
-const readField = (pod: Pod, path: string, place: Place): string => {
+const readField = (pod: Pod, path: string, place: ManifestValue): string => {
   const [, map, key] = /^metadata\.(labels|annotations)(?:\['(.*)'\])?$/.exec(path) ?? []
   if (map === 'labels' || map === 'annotations') {
     const entries = Object.entries(pod[map])
@@ -131,7 +131,7 @@ const readField = (pod: Pod, path: string, place: Place): string => {
   const value = fields.get(path)
   if (value === undefined)
     throw place.error(
-      `unknown field ${JSON.stringify(path)}${suggestion(path, [...fields.keys()])}`,
+      `unknown field ${JSON.stringify(path)}${formatDidYouMean(path, [...fields.keys()])}`,
     )
   return value
 }
@@ -172,10 +172,10 @@ export const readEnvironment = (context: ContainerContext, given: Variables): Va
 const readValue = (
   context: ContainerContext,
   source: NonNullable<Container['env'][number]['valueFrom']>,
-  place: Place,
+  place: ManifestValue,
 ): string | undefined => {
   const reference = source.configMapKeyRef ?? source.secretKeyRef
-  if (reference === undefined) return readDownward(context, source, place)
+  if (reference === undefined) return readDownwardApiValue(context, source, place)
   const kind = source.configMapKeyRef ? 'ConfigMap' : 'Secret'
   return readData(context, kind, { ...reference, keys: [reference.key] }, place).get(reference.key)
 }

@@ -5,12 +5,18 @@
  */
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
-import { suggestion } from '../../base/suggestion.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { OwnedText, VolumeMount } from '../../plugin/container.ts'
-import type { Place } from './objects.ts'
+import type { ManifestValue } from './objects.ts'
 import type { Projection, Volume } from './schema.ts'
 import { findObject } from './support.ts'
-import { type ContainerContext, expand, readData, readDownward, type Variables } from './values.ts'
+import {
+  type ContainerContext,
+  expand,
+  readData,
+  readDownwardApiValue,
+  type Variables,
+} from './values.ts'
 import type { Pod } from './workloads.ts'
 
 /** The mount of a folder that containers write to. */
@@ -24,7 +30,7 @@ export interface Folder {
   readonly kind: 'claim' | 'emptyDir' | 'files'
   /** The name of the volume in the pod. */
   readonly name: string
-  readonly place: Place
+  readonly place: ManifestValue
 }
 
 export interface Mounts {
@@ -64,7 +70,7 @@ export const readMounts = (context: ContainerContext, variables: Variables): Mou
 const findSource = (
   context: ContainerContext,
   name: string,
-  mount: Place,
+  mount: ManifestValue,
 ): Pick<Folder, 'kind' | 'volume'> | { readonly files: readonly OwnedText[] } => {
   const { pod, objects } = context
   const { spec, claimTemplates, namespace } = pod.workload
@@ -73,7 +79,7 @@ const findSource = (
   const volume = spec.volumes.find((one) => one.name === name)
   if (volume === undefined) {
     const known = [...claimTemplates, ...spec.volumes.map((one) => one.name)]
-    throw mount.error(`unknown volume ${JSON.stringify(name)}${suggestion(name, known)}`)
+    throw mount.error(`unknown volume ${JSON.stringify(name)}${formatDidYouMean(name, known)}`)
   }
   const place = pod.workload.place.at('volumes', spec.volumes.indexOf(volume))
   const { configMap, secret, downwardAPI, projected, persistentVolumeClaim: claim } = volume
@@ -100,7 +106,7 @@ const findSource = (
 const listFiles = (
   context: ContainerContext,
   volume: Volume,
-  place: Place,
+  place: ManifestValue,
 ): readonly OwnedText[] => {
   const { configMap, secret, downwardAPI, projected } = volume
   const sources = projected?.sources ?? [
@@ -123,7 +129,7 @@ const listFiles = (
 const project = (
   context: ContainerContext,
   { configMap, secret, downwardAPI, serviceAccountToken }: Projection,
-  place: Place,
+  place: ManifestValue,
 ): readonly {
   readonly path: string
   readonly text: string
@@ -137,7 +143,7 @@ const project = (
   if (source === undefined)
     return (downwardAPI?.items ?? []).map((item) => ({
       ...item,
-      text: readDownward(context, item, place),
+      text: readDownwardApiValue(context, item, place),
     }))
   const { items } = source
   const keys = items.length === 0 ? undefined : items.map(({ key }) => key)
@@ -147,7 +153,7 @@ const project = (
 }
 
 /** @throws UsageError if a container mounts a part of a folder that is also mounted as a whole */
-export const refuseNestedParts = (all: readonly Folder[]): void => {
+export const rejectNestedSubPaths = (all: readonly Folder[]): void => {
   for (const { volume, part, name, place } of all) {
     const outer = all.find(
       (other) => other.volume === volume && other.part !== part && part.startsWith(other.part),

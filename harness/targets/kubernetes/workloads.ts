@@ -1,5 +1,5 @@
 /** Lists the pods that Kubernetes' controllers would create. The pods of `web` are `web-0`, `web-1`, and so on. */
-import type { ManifestObject, Place } from './objects.ts'
+import type { ManifestObject, ManifestValue } from './objects.ts'
 import { controllerSchema, nameSchema, type PodTemplate, podSchema } from './schema.ts'
 
 export interface Workload {
@@ -8,7 +8,7 @@ export interface Workload {
   readonly namespace: string
   readonly spec: PodTemplate['spec']
   /** The place of `spec`. */
-  readonly place: Place
+  readonly place: ManifestValue
   /** The name of its service account. */
   readonly account: string
   /** Whether its pods run to completion. */
@@ -78,7 +78,11 @@ export const listPods = (object: ManifestObject): readonly Pod[] => {
   })
 }
 
-const describeWorkload = (object: ManifestObject, { spec }: PodTemplate, template: Place) => ({
+const describeWorkload = (
+  object: ManifestObject,
+  { spec }: PodTemplate,
+  template: ManifestValue,
+) => ({
   object,
   name: object.name,
   namespace: object.namespace,

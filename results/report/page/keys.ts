@@ -2,7 +2,7 @@
 import type { View } from './view-state.ts'
 
 /** Handles a key press. @param others additional or overriding actions, by key name */
-export const moveByKey = (
+export const handleNavigationKey = (
   event: KeyboardEvent,
   view: View,
   others: Readonly<Record<string, () => void>> = {},

@@ -20,12 +20,12 @@ import type { View } from './view-state.ts'
 export interface RunData {
   readonly page: PageData
   readonly operations: Operations | undefined
-  readonly loading: Loading
+  readonly loading: LoadState
   /** Returns a mask of the strings in `operations` that contain the query, ignoring case. */
   search(query: string): Promise<Uint8Array>
 }
 
-export type Loading =
+export type LoadState =
   | { readonly state: 'reading'; readonly done: number; readonly of: number }
   | { readonly state: 'whole' }
   /** Some operations cannot be read; `missing` says how many and why. */

@@ -4,7 +4,7 @@
  */
 
 import { useEffect, useState } from 'preact/hooks'
-import { defined } from '../../defined.ts'
+import { omitUndefined } from '../../defined.ts'
 
 /** A time range, in ns since the run began. */
 export interface Window {
@@ -104,7 +104,7 @@ export class View {
     const { op, filter, window } = this.current
     const seconds = (ns: number) => Number((ns / 1e9).toFixed(9))
     const shown = this.showsAll ? {} : { from: seconds(window.from), to: seconds(window.to) }
-    const fields = Object.entries(defined({ op, ...shown, ...filter }))
+    const fields = Object.entries(omitUndefined({ op, ...shown, ...filter }))
     const parameters = fields.map(([name, value]) => [name, String(value)])
     return String(new URLSearchParams(parameters.sort()))
   }
@@ -177,7 +177,7 @@ const readWindow = (address: string): { from?: number; to?: number } => {
     const seconds = numberIn(fields, name)
     return seconds && seconds * 1e9
   }
-  return defined({ from: ns('from'), to: ns('to') })
+  return omitUndefined({ from: ns('from'), to: ns('to') })
 }
 
 /** Parses the selected operation and the filter from a URL fragment. Ignores invalid fields, because people edit URLs by hand. */

@@ -2,7 +2,7 @@
 import { isClient } from '../message-lines.ts'
 import { isHitByFault, type Step } from './steps.ts'
 
-export interface Parting {
+export interface RunDivergence {
   readonly step: Step
   /** What the passing run has in its place, if anything. */
   readonly instead: Step | undefined
@@ -41,7 +41,7 @@ export const findFirstDivergence = (
   shown: readonly Step[],
   failing: readonly Step[],
   passing: readonly Step[],
-): Parting | undefined => {
+): RunDivergence | undefined => {
   const extra = new Set(subtract(failing, passing))
   // A late message has left the common path when it was sent.
   const [step] = shown.filter((one) => extra.has(one)).toSorted((a, b) => a.sentAt - b.sentAt)

@@ -6,7 +6,7 @@
 import { tally } from '../../tally.ts'
 import type { Span } from '../log-excerpt.ts'
 import { isClient } from '../message-lines.ts'
-import { isHitByFault, type Step, toShape } from './steps.ts'
+import { isHitByFault, type Step, toStepPattern } from './steps.ts'
 import { findTerms } from './terms.ts'
 
 export interface FocusCall {
@@ -61,7 +61,7 @@ const findPlacesInBursts = (steps: readonly Step[]): ReadonlyMap<Step, number> =
 const findEchoes = (steps: readonly Step[]): ReadonlySet<Step> => {
   const last = new Map<string, Step>()
   const isEcho = (step: Step): boolean => {
-    const shape = toShape({ ...step, from: '' })
+    const shape = toStepPattern({ ...step, from: '' })
     const before = last.get(shape)
     last.set(shape, step)
     return before !== undefined && before.from !== step.from && step.at - before.at < BURST.gapNs
@@ -136,8 +136,8 @@ export const chooseSteps = (
   limit: number,
   others: readonly Step[],
 ): readonly Step[] => {
-  const shapes = tally([...steps, ...others].map(toShape))
-  const rarityOf = (step: Step): number => shapes.get(toShape(step))! ** -0.3
+  const shapes = tally([...steps, ...others].map(toStepPattern))
+  const rarityOf = (step: Step): number => shapes.get(toStepPattern(step))! ** -0.3
   const links = measureLinks(steps, focus, rarityOf)
   const repeats = new Map<string, number>()
   const placesInBursts = findPlacesInBursts(steps)
@@ -156,8 +156,8 @@ export const chooseSteps = (
     // A fault may hit thousands of heartbeats, which differ only in their numbers.
     const isClose = links.get(step)! >= CLOSE_LINK
     if (!isClose && echoes.has(step)) return { relevance: 0, surprise: 0 }
-    const nth = isClose ? 0 : (repeats.get(toShape(step)) ?? 0) + 1
-    if (!isClose) repeats.set(toShape(step), nth)
+    const nth = isClose ? 0 : (repeats.get(toStepPattern(step)) ?? 0) + 1
+    if (!isClose) repeats.set(toStepPattern(step), nth)
     const share = nth > 2 ? REPEAT_SHARE ** (nth - 2) : 1
     return { relevance: share * (links.get(step)! + bonus), surprise: share * bonus }
   }

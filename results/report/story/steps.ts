@@ -2,7 +2,7 @@
 
 import type { LogLine, Span } from '../log-excerpt.ts'
 import { dropRepeats, isClient, type MessageLine, parseMessageLine } from '../message-lines.ts'
-import type { MessagePiece } from '../message-pieces.ts'
+import type { MessageLogChunk } from '../message-pieces.ts'
 import { lowerBound } from '../numbers.ts'
 import { findTerms } from './terms.ts'
 
@@ -36,14 +36,15 @@ const toStep = (line: MessageLine): Step => ({
 })
 
 /** Whether `readSteps` reads every line of a log. */
-export const isReadWhole = (pieces: readonly MessagePiece[]): boolean => pieces.length <= MAX_PIECES
+export const fitsReadLimit = (pieces: readonly MessageLogChunk[]): boolean =>
+  pieces.length <= MAX_PIECES
 
 /**
  * Parses the lines of the span. O(bytes of the pieces that overlap it).
  * @param terms what a line in the middle of a long span must mention
  */
 export const readSteps = (
-  pieces: readonly MessagePiece[],
+  pieces: readonly MessageLogChunk[],
   [from, to]: Span,
   terms: readonly string[] = [],
 ): Step[] => {
@@ -132,5 +133,5 @@ const slackOf = (step: Step): number =>
   step.to === undefined || findConnection(step) ? 1500 : ROUNDING_NS
 
 /** Is the same for steps that differ only in their numbers. */
-export const toShape = ({ from, to, text }: Step): string =>
+export const toStepPattern = ({ from, to, text }: Step): string =>
   `${from} ${to} ${text.slice(0, 80).replaceAll(/[\da-f]*\d[\da-f]*/g, '#')}`

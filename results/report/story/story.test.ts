@@ -3,9 +3,9 @@ import { expect, test } from 'vitest'
 import { type EventInput, History } from '../../../checkers/core/history/history.ts'
 import { buildReportInput } from '../findings.ts'
 import { markdownReport } from '../markdown.ts'
-import { cutMessageLog } from '../message-pieces.ts'
+import { chunkMessageLog } from '../message-pieces.ts'
 import { sampleRun } from '../sample.test-helper.ts'
-import { type Evidence, tellStory } from './story.ts'
+import { buildStory, type Evidence } from './story.ts'
 import { describeRow } from './story-text.ts'
 import { shortenAroundTerms } from './terms.ts'
 
@@ -13,7 +13,7 @@ type Line = readonly [atS: number, text: string]
 
 const toPieces = (lines: readonly Line[]) => {
   const sorted = lines.toSorted((a, b) => a[0] - b[0])
-  return cutMessageLog(
+  return chunkMessageLog(
     Buffer.from(sorted.map(([at, text]) => `${at.toFixed(6)} ${text}\n`).join('')),
   )
 }
@@ -74,7 +74,7 @@ const anomaly = {
 const verdict = { ...sample, anomalies: [anomaly] }
 
 const tell = (evidence: Evidence, limit = 8) =>
-  tellStory(buildReportInput(run, verdict, history), history, evidence, { limit, width: 80 })
+  buildStory(buildReportInput(run, verdict, history), history, evidence, { limit, width: 80 })
 
 test('a story has the call, what it has caused, the retry and the wrong read, and no other order', () => {
   expect(tell({ messages: toPieces(failing) }, 6)!.rows.map(describeRow)).toEqual([

@@ -7,7 +7,7 @@ import type { ReportInput } from '../findings.ts'
 import { findMarkedOperation } from '../graph.ts'
 import type { NodeLog, Span } from '../log-excerpt.ts'
 import { isClient } from '../message-lines.ts'
-import type { MessagePiece } from '../message-pieces.ts'
+import type { MessageLogChunk } from '../message-pieces.ts'
 import {
   actionView,
   buildProof,
@@ -19,11 +19,11 @@ import {
 import type { FaultView } from '../run-events.ts'
 import { formatDuration, printableLine } from '../text.ts'
 import { selectCrashLines } from './crash-lines.ts'
-import { findFirstDivergence, type Parting } from './parting.ts'
+import { findFirstDivergence, type RunDivergence } from './parting.ts'
 import { chooseSteps, type FocusCall } from './relevance.ts'
 import {
+  fitsReadLimit,
   isHitByFault,
-  isReadWhole,
   linkSteps,
   readSteps,
   type Step,
@@ -35,9 +35,9 @@ import { listTerms, listValues, shortenAroundTerms } from './terms.ts'
 export interface Evidence {
   /** Excerpts of the node logs. */
   readonly logs?: readonly NodeLog[]
-  readonly messages?: readonly MessagePiece[]
+  readonly messages?: readonly MessageLogChunk[]
   /** The messages of the nearest run without a violation. */
-  readonly passing?: readonly MessagePiece[]
+  readonly passing?: readonly MessageLogChunk[]
 }
 
 /** Texts are printable lines. */
@@ -88,7 +88,7 @@ const PRINTS_MAX = 14
  * @param limit about how many messages, disk calls and log lines it may have
  * @param width about how many characters each of them may have
  */
-export const tellStory = (
+export const buildStory = (
   { run, verdict, events }: ReportInput,
   history: History,
   { logs = [], messages = [], passing = [] }: Evidence,
@@ -145,7 +145,12 @@ export const tellStory = (
           ...selectCrashLines(anomaly, logs).map(toPrintedStep),
         ]
   if (shown.length === 0 && !isWholeRun) return undefined
-  const compared = compare(shown, sent, [messages, passing].every(isReadWhole) ? passing : [], span)
+  const compared = compare(
+    shown,
+    sent,
+    [messages, passing].every(fitsReadLimit) ? passing : [],
+    span,
+  )
   const shorten = (text: string): string => shortenAroundTerms(toPlainJson(text), terms, width)
   const told = frame.filter(({ at, kind }) => kind !== 'fault' || at <= span[1])
   const rows = toRows(shown, told, compared?.parting, shorten)
@@ -201,7 +206,7 @@ const PASSING_SLACK_NS = 3e10
 const compare = (
   shown: readonly Step[],
   sent: readonly Step[],
-  passing: readonly MessagePiece[],
+  passing: readonly MessageLogChunk[],
   [from, to]: Span,
 ) => {
   const [note] = readSteps(passing, [0, 0])
@@ -212,7 +217,10 @@ const compare = (
   return { sentence, parting: findFirstDivergence(shown, sent, steps) }
 }
 
-const describeParting = ({ step, instead }: Parting, shorten: (text: string) => string): string => {
+const describeParting = (
+  { step, instead }: RunDivergence,
+  shorten: (text: string) => string,
+): string => {
   if (instead === undefined) return 'the passing run lacks this'
   if (instead.text === step.text && isHitByFault(step))
     return 'in the passing run, this arrives at once'
@@ -248,7 +256,7 @@ const toRow = (step: Step, shorten: (text: string) => string): StoryRow => {
 const toRows = (
   steps: readonly Step[],
   frame: readonly StoryRow[],
-  parting: Parting | undefined,
+  parting: RunDivergence | undefined,
   shorten: (text: string) => string,
 ): readonly StoryRow[] => {
   const all = [

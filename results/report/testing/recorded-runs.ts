@@ -26,7 +26,7 @@ import type { PageInput } from '../page-data.ts'
 
 const folder = join(import.meta.dirname, '../../../corpus/histories/recorded')
 
-export type Recorded =
+export type RecordedRunName =
   | 'redis-sentinel-set'
   | 'redis-replica-reads'
   | 'etcd'
@@ -43,7 +43,7 @@ export const recordedDoubleCharge = async (): Promise<PageInput> => {
 }
 
 /** A run, its history, its verdict and, where they were kept, its logs. */
-export const recordedRun = async (name: Recorded): Promise<RecordedRun> =>
+export const recordedRun = async (name: RecordedRunName): Promise<RecordedRun> =>
   name === 'redis-sentinel-set' ? whole(name) : planned(name)
 
 const whole = async (name: string): Promise<RecordedRun> => {
@@ -67,7 +67,7 @@ const planned = async (name: Planned): Promise<RecordedRun> => {
   return { run, history, verdict: await judged(run, history, []), logs: [] }
 }
 
-type Planned = Exclude<Recorded, 'redis-sentinel-set'>
+type Planned = Exclude<RecordedRunName, 'redis-sentinel-set'>
 
 const common = {
   workload: 'register',

@@ -2,7 +2,7 @@ import { createServer } from 'node:http'
 import { afterEach, describe, expect, test } from 'vitest'
 import { collectDefaults } from '../../../harness/base/define.ts'
 import { DefiniteError, MalformedAnswer, type ObjectCall, Refused } from '../../../harness/index.ts'
-import { failureOf, Loopback, onLoopback } from '../../../harness/testing/loopback.ts'
+import { createLoopbackContext, failureOf, Loopback } from '../../../harness/testing/loopback.ts'
 import { createClients } from './clients.ts'
 import { formatContent, parseContent } from './content.ts'
 import { type S3Options, s3Options } from './options.ts'
@@ -34,7 +34,7 @@ const serve = async (answers: readonly Answer[], given: Partial<S3Options> = {})
     )
     request.resume().on('end', () => response.writeHead(status, { etag }).end(body))
   })
-  const { node } = onLoopback(await loopback.listen(server))
+  const { node } = createLoopbackContext(await loopback.listen(server))
   const context = { node, options: { ...collectDefaults(s3Options), ...given } }
   const { object, set } = createClients(() => ({ port: 0, bucket: 'schism' }))
   return { requests, object: await object(context), set: await set(context) }

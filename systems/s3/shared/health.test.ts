@@ -2,7 +2,7 @@ import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { afterEach, expect, test } from 'vitest'
 import type { Cluster } from '../../../harness/index.ts'
-import { Loopback, onLoopback } from '../../../harness/testing/loopback.ts'
+import { createLoopbackContext, Loopback } from '../../../harness/testing/loopback.ts'
 import { checkAgreement } from './health.ts'
 
 const loopback = new Loopback()
@@ -16,7 +16,7 @@ const checkCopies = async (...copies: readonly { content: string }[]): Promise<v
       if (isWrite) copy.content = await text(request)
       response.writeHead(200, { etag: '1' }).end(isWrite ? '' : copy.content)
     })
-    return { ...onLoopback(await loopback.listen(server)).node, name: `m${at + 1}` }
+    return { ...createLoopbackContext(await loopback.listen(server)).node, name: `m${at + 1}` }
   })
   const cluster = { nodes: await Promise.all(nodes) } as unknown as Cluster
   await checkAgreement(cluster, { port: 0, bucket: 'schism' }, new AbortController().signal)

@@ -13,7 +13,7 @@ import {
   buildInitDataScript,
   buildServerFlags,
   DATABASE,
-  OWN_FOLDER,
+  MYSQL_DATA_FOLDER,
   setupSql,
   USER,
 } from '../mariadb/nodes.ts'
@@ -57,7 +57,7 @@ name=$1
 own=$2
 peers=$3
 shift 3
-data=${OWN_FOLDER}
+data=${MYSQL_DATA_FOLDER}
 state=/run/schism-state
 mkdir -p /run/mysqld
 chown mysql:mysql /run/mysqld

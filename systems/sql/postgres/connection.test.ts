@@ -1,6 +1,6 @@
 import { createServer } from 'node:net'
 import { afterAll, expect, test } from 'vitest'
-import { Loopback, onLoopback } from '../../../harness/testing/loopback.ts'
+import { createLoopbackContext, Loopback } from '../../../harness/testing/loopback.ts'
 import { Connection } from './connection.ts'
 
 const loopback = new Loopback()
@@ -11,7 +11,7 @@ test('a response that makes the parser throw breaks only the connection', async 
   const port = await loopback.listen(
     createServer((socket) => socket.once('data', () => socket.write(unknownAuthentication))),
   )
-  await expect(Connection.open(onLoopback(port).node)).rejects.toThrow(
+  await expect(Connection.open(createLoopbackContext(port).node)).rejects.toThrow(
     "cannot read the server's answer",
   )
 })

@@ -3,7 +3,7 @@
 import { createServer, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type ClientContext, DefiniteError, type RegisterCall } from '../../../harness/index.ts'
-import { failureOf, Loopback, onLoopback } from '../../../harness/testing/loopback.ts'
+import { createLoopbackContext, failureOf, Loopback } from '../../../harness/testing/loopback.ts'
 import { Connection } from './connection.ts'
 import { clients } from './index.ts'
 
@@ -121,5 +121,5 @@ const serve = async (
     })
   })
   const port = await loopback.listen(server)
-  return { context: onLoopback(port), statements }
+  return { context: createLoopbackContext(port), statements }
 }

@@ -11,7 +11,7 @@ import {
   type StepResults,
   type WorkflowOutcome,
 } from '../../../checkers/data-types/workflow-steps.ts'
-import { typesOf } from '../../../checkers/testing/verdicts.ts'
+import { listAnomalyTypes } from '../../../checkers/testing/verdicts.ts'
 import type { Effect, Json, Key } from '../../../harness/index.ts'
 import {
   createWorkflowBody,
@@ -87,7 +87,9 @@ const judge = (stages: readonly StageKind[], ...reads: readonly unknown[]): stri
     events.map((event, nth): EventInput => ({ ...event, time: nth * 1e9 })),
   )
   const verdict = createWorkflowStepsChecker(2000)(history, unlimited)
-  return verdict.valid === false ? typesOf(verdict).toSorted().join() : String(verdict.valid)
+  return verdict.valid === false
+    ? listAnomalyTypes(verdict).toSorted().join()
+    : String(verdict.valid)
 }
 
 const stages: readonly StageKind[] = ['step', 'child', 'sleep', 'parallel', 'retry', 'queued']

@@ -9,7 +9,7 @@ import {
   type WatchNotice,
 } from '../../../harness/index.ts'
 import { WatchServer } from '../watch-server.ts'
-import { every, INVENTED, lazyMap, type Store, withFailures } from './store.ts'
+import { every, lazyMap, NEVER_WRITTEN_VALUE, type Store, withFailures } from './store.ts'
 
 const MESSAGES_PER_POLL = 100
 /** The offset at which the mutants of a log go wrong. */
@@ -26,7 +26,7 @@ export const logs: Store<LogCall> = (_, bug) => {
     if (isWrong && bug === 'lost') return log.push(undefined) - 1
     if (isWrong && bug === 'inconsistent-offsets') return log.push(undefined) - 2
     if (isWrong && bug === 'duplicate') log.push(message)
-    if (isWrong && bug === 'phantom') log.push(INVENTED)
+    if (isWrong && bug === 'phantom') log.push(NEVER_WRITTEN_VALUE)
     if (bug !== 'nonmonotonic-send') return log.push(message) - 1
     // The mutant keeps a gap for a much later message.
     if (log.length === 0) log.push(undefined)
@@ -86,7 +86,7 @@ export const broadcasts: Store<BroadcastCall> = (_, bug) => {
     }
     const wrong: Record<string, typeof log> = {
       duplicated: [...log, ...log.slice(0, 1)],
-      phantom: [...log, { message: INVENTED, node }],
+      phantom: [...log, { message: NEVER_WRITTEN_VALUE, node }],
       lost: log.slice(1),
       disagreement: node === 'n3' ? log.slice(1) : log,
       'fifo-order': log.toReversed(),
@@ -113,7 +113,8 @@ const distortions: Readonly<
     ...notices.slice(-1).map(([revision]): WatchNotice => [revision]),
     ...notices,
   ],
-  phantom: (notices) => notices.map(([revision]) => [revision, [['stranger', INVENTED]]]),
+  phantom: (notices) =>
+    notices.map(([revision]) => [revision, [['stranger', NEVER_WRITTEN_VALUE]]]),
   altered: (notices) => notices.map(([revision, changes]) => [revision + 1, changes!]),
   missing: (notices) => notices.toSpliced(1, notices.length > 2 ? 1 : 0),
 }
@@ -190,9 +191,14 @@ export const crdts: Store<CrdtCall> = (_, bug) => {
     if (f === 'read') {
       const updates = bug === 'undelivered' && node === 'n3' ? [] : all
       const isWrong = bug === 'wrong-state' || (bug === 'divergence' && isTurn())
-      const state = isWrong ? INVENTED : computeState(String(key).split('/')[0]!, updates)
+      const state = isWrong
+        ? NEVER_WRITTEN_VALUE
+        : computeState(String(key).split('/')[0]!, updates)
       return {
-        updates: [...updates.map(({ id }) => id), ...(bug === 'phantom' ? [INVENTED] : [])],
+        updates: [
+          ...updates.map(({ id }) => id),
+          ...(bug === 'phantom' ? [NEVER_WRITTEN_VALUE] : []),
+        ],
         state,
       }
     }

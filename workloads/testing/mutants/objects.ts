@@ -14,7 +14,14 @@ import {
   type SetCall,
   type WatchedRegisterCall,
 } from '../../../harness/index.ts'
-import { type Caller, every, INVENTED, lazyMap, type Store, type World } from './store.ts'
+import {
+  type Caller,
+  every,
+  lazyMap,
+  NEVER_WRITTEN_VALUE,
+  type Store,
+  type World,
+} from './store.ts'
 
 type Value = number | null
 
@@ -58,7 +65,7 @@ export const registers: Store<ObjectCall> = (world, bug) => {
   const isTurn = every(5)
   const read = (key: unknown, { id, node }: Caller): Value | string => {
     const versions = versionsOf(key)
-    if (bug === 'phantom' && isTurn()) return INVENTED
+    if (bug === 'phantom' && isTurn()) return NEVER_WRITTEN_VALUE
     if (bug === 'malformed-answer' && isTurn()) return 'rubbish'
     if (bug === 'read-your-writes') return versions.findLast(({ by }) => by !== id)!.value
     const isBehind =
@@ -130,7 +137,7 @@ export const sets: Store<SetCall> = (_, bug) => {
     if (f === 'add') return void adds.push({ element: value, by: caller.id })
     const isHidden = findHidden(caller)
     const elements = adds.filter(({ by }, nth) => !isHidden(by, nth)).map(({ element }) => element)
-    if (bug === 'phantom') elements.push(INVENTED)
+    if (bug === 'phantom') elements.push(NEVER_WRITTEN_VALUE)
     return bug === 'duplicated' ? [...elements, ...elements.slice(0, 1)] : elements
   }
 }
@@ -143,7 +150,11 @@ export const removableSets: Store<RemovableSetCall> = (_, bug) => {
     if (f !== 'read') return value
     const all = [...elements]
     if (bug === 'divergence' && node === 'n3') return []
-    return [...all, ...(bug === 'phantom' ? [INVENTED] : []), ...(bug === 'duplicated' ? all : [])]
+    return [
+      ...all,
+      ...(bug === 'phantom' ? [NEVER_WRITTEN_VALUE] : []),
+      ...(bug === 'duplicated' ? all : []),
+    ]
   }
 }
 
@@ -158,10 +169,10 @@ export const queues: Store<QueueCall> = (world, bug) => {
       return head
     }
     if (f === 'dequeue')
-      return bug === 'wrong-result' && isTurn() ? INVENTED : (queue.shift() ?? null)
+      return bug === 'wrong-result' && isTurn() ? NEVER_WRITTEN_VALUE : (queue.shift() ?? null)
     const wrong: Record<string, number[]> = {
       lost: [],
-      phantom: [value, INVENTED],
+      phantom: [value, NEVER_WRITTEN_VALUE],
       duplicated: [value, value],
     }
     queue.push(...((isTurn() && wrong[bug!]) || [value]))
@@ -173,7 +184,9 @@ export const counters: Store<Call> = (_, bug) => {
   let sum = 0
   return ({ f, value }) => {
     if (f === 'add') sum += value as number
-    return f === 'add' ? value : sum + ({ 'too-low': -INVENTED, 'too-high': INVENTED }[bug!] ?? 0)
+    return f === 'add'
+      ? value
+      : sum + ({ 'too-low': -NEVER_WRITTEN_VALUE, 'too-high': NEVER_WRITTEN_VALUE }[bug!] ?? 0)
   }
 }
 
@@ -219,7 +232,10 @@ export const directories: Store<DirectoryCall> = (world, bug) => {
   return async ({ f, key, value }) => {
     const names = namesOf(key)
     if (f === 'list')
-      return { ...Object.fromEntries(names), ...(bug === 'wrong-result' && { stranger: INVENTED }) }
+      return {
+        ...Object.fromEntries(names),
+        ...(bug === 'wrong-result' && { stranger: NEVER_WRITTEN_VALUE }),
+      }
     if (bug === 'wrong-result') throw new DefiniteError('read-only')
     const file = f === 'create' ? value[1] : names.get(value[0])
     if (file === undefined) throw new Refused(value)
@@ -251,7 +267,8 @@ export const files: Store<FileCall> = (world, bug) => {
     return Array.from(cells, (cell) => cell ?? null)
   }
   return async ({ f, key, value }, { node }) => {
-    if (f === 'read') return [...read(key, node), ...(bug === 'phantom' ? [INVENTED] : [])]
+    if (f === 'read')
+      return [...read(key, node), ...(bug === 'phantom' ? [NEVER_WRITTEN_VALUE] : [])]
     const open = writing(key)
     if (open.count++ === 0) open.batch = {}
     const place = () => ({ ...value, offset: value.offset ?? read(key).length, batch: open.batch })

@@ -19,12 +19,15 @@ export interface Caller {
 }
 
 /** Answers a call. It is atomic unless it sleeps. */
-export type Serve<C extends Call> = (call: C, caller: Caller) => unknown
+export type CallHandler<C extends Call> = (call: C, caller: Caller) => unknown
 
-export type Store<C extends Call = never> = (world: World, bug: string | undefined) => Serve<C>
+export type Store<C extends Call = never> = (
+  world: World,
+  bug: string | undefined,
+) => CallHandler<C>
 
 /** A value that no workload writes. */
-export const INVENTED = 999_999
+export const NEVER_WRITTEN_VALUE = 999_999
 
 /** Returns a function that is true at every nth call. */
 export const every = (n: number): (() => boolean) => {
@@ -48,8 +51,8 @@ export const lazyMap = <V>(create: (key: unknown) => V): ((key: unknown) => V) =
 export const withFailures = <C extends Call>(
   isUpdate: (call: C) => boolean,
   takesEffect: boolean,
-  serve: Serve<C>,
-): Serve<C> => {
+  serve: CallHandler<C>,
+): CallHandler<C> => {
   const isTurn = every(10)
   return async (call, caller) => {
     if (!isUpdate(call) || !isTurn()) return serve(call, caller)

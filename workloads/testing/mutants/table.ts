@@ -136,9 +136,9 @@ export const rows: readonly Row[] = [
   toExtraRow('watch', ['after-compaction', 'unreadable'], { compact: '2' }),
 ]
 
-export type RunOne = (run: Omit<StoreRun, 'time' | 'onQuiet'>) => Promise<VerdictRecord>
+export type StoreRunner = (run: Omit<StoreRun, 'time' | 'onQuiet'>) => Promise<VerdictRecord>
 
-export const onVirtualTime: RunOne = (run) => runStore({ ...run, time: 'virtual' })
+export const runStoreOnVirtualTime: StoreRunner = (run) => runStore({ ...run, time: 'virtual' })
 
 const describeVerdict = ({ outcome, anomalies, reasons }: VerdictRecord): string =>
   [
@@ -155,7 +155,7 @@ const describeVerdict = ({ outcome, anomalies, reasons }: VerdictRecord): string
  */
 export const testRow = async (
   { workload, store, request, rules }: Row,
-  runOne: RunOne,
+  runOne: StoreRunner,
   seeds = 1,
 ) => {
   const run = (promise: ConsistencyModel, bug?: string, seed = 1) =>

@@ -6,7 +6,14 @@ import {
   type PredicateCall,
 } from '../../../harness/index.ts'
 import type { TransactionCall } from '../../../harness/run/generators/index.ts'
-import { every, INVENTED, lazyMap, type Store, type World, withFailures } from './store.ts'
+import {
+  every,
+  lazyMap,
+  NEVER_WRITTEN_VALUE,
+  type Store,
+  type World,
+  withFailures,
+} from './store.ts'
 
 type Step = readonly [kind: string, key: unknown, value: unknown]
 
@@ -80,7 +87,7 @@ class Database {
         ? []
         : listWrites(reader.steps.slice(0, nth)).filter((step) => step[1] === key)
     const values = [...seen.map(({ value }) => value), ...own.map(([, , value]) => value)]
-    if (this.bug === 'phantom' && values.length > 0) values[0] = INVENTED
+    if (this.bug === 'phantom' && values.length > 0) values[0] = NEVER_WRITTEN_VALUE
     return this.hasLists ? values : (values.at(-1) ?? null)
   }
 
@@ -164,7 +171,9 @@ export const registerGroups: Store<MultiRegisterCall> = (world, bug) => {
       results.push([
         kind,
         name,
-        kind === 'w' ? written : (group.get(name) ?? (bug === 'wrong-result' ? INVENTED : null)),
+        kind === 'w'
+          ? written
+          : (group.get(name) ?? (bug === 'wrong-result' ? NEVER_WRITTEN_VALUE : null)),
       ])
       if (kind === 'w' && bug === 'linearizable') await world.sleep()
     }

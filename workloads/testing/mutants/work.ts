@@ -10,7 +10,7 @@ import {
   type StepRun,
   type WorkflowCall,
 } from '../../../harness/index.ts'
-import { INVENTED, type Serve, type Store, type World } from './store.ts'
+import { type CallHandler, NEVER_WRITTEN_VALUE, type Store, type World } from './store.ts'
 
 interface Work<V> {
   /** The value of the call that started it. */
@@ -28,9 +28,9 @@ const serveWork = <C extends Call, V>(
   world: World,
   bug: string | undefined,
   describe: (work: Work<V> | 'unknown' | 'running') => unknown,
-): Serve<C> => {
+): CallHandler<C> => {
   const started = new Map<unknown, { readonly request: V; readonly atMs: number; reads: number }>()
-  const serve: Serve<C> = ({ f, key, value }) => {
+  const serve: CallHandler<C> = ({ f, key, value }) => {
     const known = started.get(key)
     if (f !== 'read')
       return void started.set(key, known ?? { request: value as V, atMs: world.now(), reads: 0 })
@@ -97,7 +97,7 @@ const runWorkflow = (
     ]) {
       if (kind === 'retry') run(step)
       const result = run(step)
-      results[step] = bug === 'invented-result' ? INVENTED : result
+      results[step] = bug === 'invented-result' ? NEVER_WRITTEN_VALUE : result
     }
   }
   const [first] = Object.keys(results)

@@ -27,7 +27,7 @@ import {
 } from './lifetimes.ts'
 import { SuffixMinTree } from './trees.ts'
 
-/** Checks the limits between steps; `bytes` is the size of the tables. @throws OutOfLimits */
+/** Checks the limits between steps; `bytes` is the size of the tables. @throws LimitExceededError */
 export type LimitCheck = (bytes: number) => void
 
 export type CollectionKind = Exclude<NonNullable<Model['collection']>, 'set'>

@@ -4,11 +4,11 @@ import { unlimited } from '../../../core/checker.ts'
 import type { Model } from '../../../core/model.ts'
 import priorityQueue from '../../../models/priority-queue.ts'
 import queue from '../../../models/queue.ts'
-import { lines } from '../../../testing/histories.ts'
+import { parseHistoryLines } from '../../../testing/histories.ts'
 import { linearizable } from '../index.ts'
 
 const anomaly = (model: Model, ...text: readonly string[]) => {
-  const verdict = linearizable(model)(lines(...text), unlimited)
+  const verdict = linearizable(model)(parseHistoryLines(...text), unlimited)
   if (verdict.valid !== false) throw new Error('not found')
   return verdict.anomalies[0]
 }

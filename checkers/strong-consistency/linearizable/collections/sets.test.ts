@@ -14,7 +14,7 @@ import {
   type TestedDataType,
 } from '../../../testing/histories.ts'
 import { assertWithCoverage, propertyRuns } from '../../../testing/runs.ts'
-import { collectionSubjects } from '../../../testing/subjects-collections.ts'
+import { collectionDataTypes } from '../../../testing/subjects-collections.ts'
 import { createProblem, createSearch } from '../problem.ts'
 import { decidePart } from './decide-part.ts'
 
@@ -44,7 +44,7 @@ const decideAndSearch = (
 
 /** A set workload that rarely adds an element twice, so that most elements are decided without a search. */
 const elementwise: TestedDataType<readonly number[]> = {
-  ...(collectionSubjects.find(({ model }) => model.name === 'set') as TestedDataType<
+  ...(collectionDataTypes.find(({ model }) => model.name === 'set') as TestedDataType<
     readonly number[]
   >),
   call: fc.record({
@@ -89,7 +89,7 @@ const cases: Record<string, { histories: fc.Arbitrary<History>; maxUndecided: nu
     maxUndecided: 0.4,
   },
   'sets with both contains and reads of the whole set': {
-    histories: randomHistories(collectionSubjects.find(({ model }) => model.name === 'set')!, 7),
+    histories: randomHistories(collectionDataTypes.find(({ model }) => model.name === 'set')!, 7),
     maxUndecided: 1.5,
   },
 }
@@ -118,7 +118,7 @@ describe('decidePart agrees with brute force on', () => {
     })
 
   test('multi-register histories, which it splits into independent registers', () => {
-    const subject = collectionSubjects.find(({ model }) => model.name === 'multi-register')!
+    const subject = collectionDataTypes.find(({ model }) => model.name === 'multi-register')!
     let splitCount = 0
     assertWithCoverage(
       fc.property(randomHistories(subject, 6), (history) => {

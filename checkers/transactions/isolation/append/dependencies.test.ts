@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { unlimited } from '../../../core/checker.ts'
 import type { History } from '../../../core/history/history.ts'
-import { Meter } from '../../../shared/limits.ts'
+import { ResourceMeter } from '../../../shared/limits.ts'
 import { RW, WR, WW } from '../../../shared/relations.ts'
 import { createHistoryBuilders, fail, info } from '../../../testing/transactions.ts'
 import { buildTransactionColumns } from '../columns.ts'
@@ -11,7 +11,7 @@ import { inferListVersionOrders } from './versions.ts'
 const { concurrent } = createHistoryBuilders('list-append')
 
 const edgesOf = (history: History): readonly (readonly [number, number, number])[] => {
-  const meter = new Meter(unlimited)
+  const meter = new ResourceMeter(unlimited)
   const versions = inferListVersionOrders(buildTransactionColumns(history, 'list-append'), meter)
   const { length, from, relation, to } = buildAppendDependencies(versions, meter)
   return Array.from({ length }, (_, at) => [from[at]!, relation[at]!, to[at]!] as const)

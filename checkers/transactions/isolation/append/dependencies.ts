@@ -9,9 +9,9 @@
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
 import { EdgeList } from '../../../shared/graph.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import { RW, WR, WW } from '../../../shared/relations.ts'
-import { linkAll } from '../ranges.ts'
+import { addAllPairEdges } from '../ranges.ts'
 import {
   forEachAppend,
   forEachRead,
@@ -21,8 +21,11 @@ import {
   lastElement,
 } from './versions.ts'
 
-/** Builds the ww, wr and rw edges between the transactions. O(micro-operations + elements) @throws OutOfLimits */
-export const buildAppendDependencies = (versions: ListVersionOrders, meter: Meter): EdgeList => {
+/** Builds the ww, wr and rw edges between the transactions. O(micro-operations + elements) @throws LimitExceededError */
+export const buildAppendDependencies = (
+  versions: ListVersionOrders,
+  meter: ResourceMeter,
+): EdgeList => {
   const { transactions, writers, begin, following, end, ambiguous, item } = versions
   const { keys, key, owner, outcome } = transactions
   const edges = new EdgeList(transactions.size)
@@ -64,6 +67,6 @@ export const buildAppendDependencies = (versions: ListVersionOrders, meter: Mete
     if (after !== NONE) edges.add(reader, owner[after]!, RW)
     else unread.get(list)?.readers.add(reader)
   })
-  for (const { readers, by } of unread.values()) linkAll(edges, [...readers], [...by], RW)
+  for (const { readers, by } of unread.values()) addAllPairEdges(edges, [...readers], [...by], RW)
   return edges
 }

@@ -3,7 +3,7 @@
  * duplicate elements and incompatible orders.
  */
 import { FAIL, NONE } from '../../../core/history/history.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import type { AnomalyTally } from '../anomaly-tally.ts'
 import { initialElements, type TransactionColumns } from '../columns.ts'
 import {
@@ -19,12 +19,12 @@ import { forEachRead, type ListVersionOrders, lastElement } from './versions.ts'
 
 /**
  * Adds an anomaly to the tally for each read that is invalid in every order. O(micro-operations + elements) @throws
- * OutOfLimits
+ * LimitExceededError
  */
 export const findWrongReads = (
   versions: ListVersionOrders,
   tally: AnomalyTally,
-  meter: Meter,
+  meter: ResourceMeter,
 ): void => {
   const invalid = findInvalidElements(versions, meter)
   const { transactions, common } = versions
@@ -157,8 +157,11 @@ interface InvalidElements {
   readonly repeated: Int32Array
 }
 
-/** Scans every stored list for garbage, aborted and duplicate elements. O(micro-operations + elements) @throws OutOfLimits */
-const findInvalidElements = (versions: ListVersionOrders, meter: Meter): InvalidElements => {
+/** Scans every stored list for garbage, aborted and duplicate elements. O(micro-operations + elements) @throws LimitExceededError */
+const findInvalidElements = (
+  versions: ListVersionOrders,
+  meter: ResourceMeter,
+): InvalidElements => {
   const { transactions } = versions
   const { lists } = transactions.names
   const column = (): Int32Array => new Int32Array(lists.size).fill(NONE)
@@ -176,7 +179,7 @@ const scanList = (
   seen: Int32Array,
   list: number,
   length: number,
-  meter: Meter,
+  meter: ResourceMeter,
 ): void => {
   const { names, outcome, owner, value } = transactions
   const { lists } = names

@@ -9,7 +9,7 @@
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import type { SharedPrefixLists } from '../../../core/history/lists.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import { linkMicroOperationsByKey, type SameKeyLinks } from '../chains.ts'
 import { APPEND, READ, SCALAR, type TransactionColumns } from '../columns.ts'
 import { WriterIndex } from '../writers.ts'
@@ -39,10 +39,10 @@ export interface ListVersionOrders extends SameKeyLinks {
   readonly ambiguous: Uint8Array
 }
 
-/** Infers the version order of every key. O(micro-operations + elements) @throws OutOfLimits */
+/** Infers the version order of every key. O(micro-operations + elements) @throws LimitExceededError */
 export const inferListVersionOrders = (
   transactions: TransactionColumns,
-  meter: Meter,
+  meter: ResourceMeter,
 ): ListVersionOrders => {
   const { names, keys, owner, outcome } = transactions
   const writers = new WriterIndex(transactions)

@@ -1,5 +1,5 @@
 /** Limits part of a check by counting steps instead of time, so that a history gives the same result on every machine. */
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 
 /** How many steps pass between polls of the time and memory limits. */
 const POLL_STEPS = 100_000
@@ -14,13 +14,13 @@ export class SearchBudget {
   private bytes = 0
 
   constructor(
-    private readonly meter: Meter,
+    private readonly meter: ResourceMeter,
     private readonly steps: number,
   ) {
     this.nextPoll = Math.min(POLL_STEPS, steps)
   }
 
-  /** Counts steps of work, about ten nanoseconds each, and aborts `run` when the budget is used up. @throws OutOfLimits */
+  /** Counts steps of work, about ten nanoseconds each, and aborts `run` when the budget is used up. @throws LimitExceededError */
   spend(steps: number): void {
     this.spent += steps
     if (this.spent < this.nextPoll) return
@@ -29,14 +29,14 @@ export class SearchBudget {
     this.meter.poll()
   }
 
-  /** Charges memory to the meter. `run` releases it when the work ends. @throws OutOfLimits */
+  /** Charges memory to the meter. `run` releases it when the work ends. @throws LimitExceededError */
   hold(bytes: number): void {
     this.bytes += bytes
     this.meter.bytes += bytes
     if (bytes > 100_000) this.meter.poll()
   }
 
-  /** The result of the work, or undefined if the steps ran out. @throws OutOfLimits */
+  /** The result of the work, or undefined if the steps ran out. @throws LimitExceededError */
   run<T>(work: () => T): T | undefined {
     try {
       return work()

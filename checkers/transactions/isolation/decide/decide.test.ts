@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { unlimited, type Verdict } from '../../../core/checker.ts'
 import { History } from '../../../core/history/history.ts'
-import { Meter } from '../../../shared/limits.ts'
+import { ResourceMeter } from '../../../shared/limits.ts'
 import {
   CYCLE_IN_EVERY_VERSION_ORDER,
   type DatabaseOptions,
@@ -51,7 +51,7 @@ const smallHistory = (seed: number, more: Partial<DatabaseOptions> = {}): Histor
   })
 }
 
-const meter = new Meter(unlimited)
+const meter = new ResourceMeter(unlimited)
 const problemOf = (history: History): CommitOrderProblem => {
   const transactions = buildTransactionColumns(history, 'rw-register', {}, { deletes: true })
   return buildCommitOrderProblem(

@@ -1,6 +1,6 @@
 /** Decides levels one at a time, and remembers what each search implies for the other levels. */
 import { findViolatedLevels, listImpliedLevels } from '../../../shared/isolation-lattice.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import type { AnomalyTally } from '../anomaly-tally.ts'
 import { anomalyType, explainRefutation, type Refutation } from './explain.ts'
 import { restrictFootprints, type TransactionFootprints } from './footprints.ts'
@@ -26,7 +26,7 @@ export class IsolationDecider {
 
   constructor(
     readonly problem: CommitOrderProblem,
-    private readonly meter: Meter,
+    private readonly meter: ResourceMeter,
   ) {}
 
   isRefuted(name: string): boolean {
@@ -36,7 +36,7 @@ export class IsolationDecider {
   /**
    * Searches for a commit order, unless the level is already decided or is not in `levels`.
    * @param steps see `searchCommitOrder`
-   * @throws OutOfLimits
+   * @throws LimitExceededError
    */
   decide(name: string, steps: number | 'linear'): void {
     const declared = levelDefinitions.get(name)
@@ -68,7 +68,7 @@ export class IsolationDecider {
 
   /**
    * Adds an anomaly for each refuted level, unless a known anomaly already shows that the level is violated. Never throws
-   * OutOfLimits.
+   * LimitExceededError.
    * @param known the types of the anomalies in other tallies
    */
   report(known: readonly string[], tally: AnomalyTally): void {

@@ -1,7 +1,11 @@
 /** Turns an unsatisfiable core into an anomaly: minimizes its transactions, proves the contradiction and names it. */
 import type { Anomaly } from '../../../core/checker.ts'
 import { NONE, OK } from '../../../core/history/history.ts'
-import { type Meter, OutOfLimits, unlessOutOfLimits } from '../../../shared/limits.ts'
+import {
+  LimitExceededError,
+  type ResourceMeter,
+  withLimitFallback,
+} from '../../../shared/limits.ts'
 import { minimize } from '../../../shared/minimize.ts'
 import { PASS, relationName } from '../../../shared/relations.ts'
 import { getInvocationIndex, READ, type TransactionColumns } from '../columns.ts'
@@ -57,7 +61,7 @@ export const anomalyType = ({ view, given, allowsPhantoms }: LevelDefinition): s
 export const explainRefutation = (
   problem: CommitOrderProblem,
   refutation: Refutation,
-  meter: Meter,
+  meter: ResourceMeter,
 ): Anomaly => {
   const { transactions, footprints } = problem
   const members = minimizeCore(footprints, refutation, meter)
@@ -69,7 +73,7 @@ export const explainRefutation = (
       level,
     )
     const budget = new SearchBudget(meter, PROOF_STEPS)
-    return unlessOutOfLimits(
+    return withLimitFallback(
       () => budget.run(() => refuteConstraints(constraints, budget) ?? 'has an order'),
       () => undefined,
     )
@@ -139,12 +143,12 @@ const findWrongRead = (
 const minimizeCore = (
   footprints: TransactionFootprints,
   { level, core }: Refutation,
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly number[] => {
   let left = MINIMIZER_TRANSACTIONS
   return minimize(core, (members) => {
     left -= members.length
-    if (left < 0) throw new OutOfLimits('the minimizer has used up its transactions')
+    if (left < 0) throw new LimitExceededError('the minimizer has used up its transactions')
     meter.poll()
     const { cores } = searchCommitOrder(
       restrictFootprints(footprints, members, level),

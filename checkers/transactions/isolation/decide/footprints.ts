@@ -73,7 +73,7 @@ export const mustPrecede = (
  * written after the read, or overwritten before it.
  * @param others transactions that write the version's key
  */
-export const isHidden = (
+export const isVersionInvisible = (
   footprints: TransactionFootprints,
   given: RequiredOrder,
   version: number,
@@ -94,7 +94,7 @@ export const isHidden = (
  * If a read could have seen at most this many versions, a proof has a case for each. With more versions, the proof skips
  * those that session or real-time order rules out.
  */
-export const FEW_CANDIDATES = 4
+export const MAX_ENUMERATED_VERSIONS = 4
 
 /** Builds the read columns of `TransactionFootprints`, one transaction at a time. */
 export class ReadColumns {
@@ -187,8 +187,8 @@ export const restrictFootprints = (
     for (const version of candidates) {
       if (renumbered.has(version)) kept.push(renumbered.get(version)!)
       else if (
-        candidates.length <= FEW_CANDIDATES ||
-        !isHidden(all, given, version, reader, others)
+        candidates.length <= MAX_ENUMERATED_VERSIONS ||
+        !isVersionInvisible(all, given, version, reader, others)
       )
         return undefined
     }

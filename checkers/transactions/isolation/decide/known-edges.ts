@@ -12,7 +12,7 @@ import {
   SESSION,
   type VisibilityRule,
 } from './levels.ts'
-import { KNOWN, OrderedGraph, REAL_TIME_EDGE, SESSION_EDGE } from './ordered-graph.ts'
+import { KNOWN_EDGE, OrderedGraph, REAL_TIME_EDGE, SESSION_EDGE } from './ordered-graph.ts'
 
 export interface InitialGraph {
   /**
@@ -48,8 +48,8 @@ export const buildGraph = (
   for (const [at, { readers, writers }] of crowded.entries()) {
     const hub = firstHub + at
     preferred[hub] = hub
-    for (const one of readers) graph.add(moments.begin(one), hub, KNOWN)
-    for (const one of writers) graph.add(hub, moments.commit(one), KNOWN)
+    for (const one of readers) graph.add(moments.begin(one), hub, KNOWN_EDGE)
+    for (const one of writers) graph.add(hub, moments.commit(one), KNOWN_EDGE)
   }
   return { graph, preferred }
 }
@@ -138,7 +138,7 @@ const addEvents = (
   let count = 0
   const prefer = (one: number): void => {
     if (moments.begin(one) !== moments.commit(one)) {
-      graph.add(moments.begin(one), moments.commit(one), KNOWN)
+      graph.add(moments.begin(one), moments.commit(one), KNOWN_EDGE)
       preferred[count++] = moments.begin(one)
     }
     preferred[count++] = moments.commit(one)
@@ -213,7 +213,7 @@ const addVersionOrder = (
     const before = previous[key[version]!]!
     const one = writer[version]!
     const moment = view === 'prefix' ? moments.commit(one) : moments.begin(one)
-    if (before >= keys) graph.add(moments.commit(writer[before]!), moment, KNOWN)
+    if (before >= keys) graph.add(moments.commit(writer[before]!), moment, KNOWN_EDGE)
     if (rank[version] === NEVER) continue
     next[before] = one
     previous[key[version]!] = version
@@ -236,8 +236,9 @@ const addReads = (
     for (let at = firstRead[one]!; at < firstRead[one + 1]!; at++) {
       const version = source[at]!
       if (version < 0) continue
-      if (version >= keys) graph.add(moments.commit(writer[version]!), moments.begin(one), KNOWN)
+      if (version >= keys)
+        graph.add(moments.commit(writer[version]!), moments.begin(one), KNOWN_EDGE)
       if (readsLatest(view) && next[version] !== NONE && next[version] !== one)
-        graph.add(moments.begin(one), moments.commit(next[version]!), KNOWN)
+        graph.add(moments.begin(one), moments.commit(next[version]!), KNOWN_EDGE)
     }
 }

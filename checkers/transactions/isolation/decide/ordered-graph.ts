@@ -14,7 +14,7 @@ import { growArray, NONE } from '../../../core/history/typed-arrays.ts'
 import type { SearchBudget } from './budget.ts'
 
 /** Edge labels >= 0 are solver literals. KNOWN marks an edge that follows from the reads alone. */
-export const KNOWN = -1
+export const KNOWN_EDGE = -1
 export const SESSION_EDGE = -2
 export const REAL_TIME_EDGE = -3
 export const INFERRED = -4

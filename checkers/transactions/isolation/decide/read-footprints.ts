@@ -1,14 +1,14 @@
 /** Finds the versions that each read may have seen. O(micro-operations + elements of lists + scans · keys) */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import { appendTo } from '../../../core/maps.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import {
   getKeyName,
   initialElements,
   READ,
   SCALAR,
   type TransactionColumns,
-  valueFor,
+  valueOfCode,
 } from '../columns.ts'
 import type { DataType } from '../initial.ts'
 import type { PredicateScan } from '../scans.ts'
@@ -25,13 +25,13 @@ export interface CommitOrderProblem {
   readonly ignored: ReadonlySet<number>
 }
 
-/** Prepares a history for the commit-order search. No value may be appended to a list twice. @throws OutOfLimits */
+/** Prepares a history for the commit-order search. No value may be appended to a list twice. @throws LimitExceededError */
 export const buildCommitOrderProblem = (
   transactions: TransactionColumns,
   type: DataType,
   scans: readonly PredicateScan[],
   writers: WriterIndex,
-  meter: Meter,
+  meter: ResourceMeter,
 ): CommitOrderProblem => {
   const reader = new FootprintBuilder(transactions, scans, writers, meter)
   const footprints = reader.read(type)
@@ -64,7 +64,7 @@ class FootprintBuilder {
     private readonly transactions: TransactionColumns,
     private readonly scans: readonly PredicateScan[],
     private readonly writers: WriterIndex,
-    private readonly meter: Meter,
+    private readonly meter: ResourceMeter,
   ) {
     const { size, outcome, first, end, kind, keys, owner } = transactions
     const original = new Int32Array(size)
@@ -247,7 +247,7 @@ class FootprintBuilder {
   private addScan(number: number, one: number): void {
     const { transactions, reads } = this
     const { rows, matches, text } = this.scans[number]!
-    const failsPredicate = (code: number): boolean => !matches(valueFor(transactions, code))
+    const failsPredicate = (code: number): boolean => !matches(valueOfCode(transactions, code))
     for (let key = 0; key < transactions.keys; key++) {
       this.meter.step()
       if (rows.has(String(getKeyName(transactions, key)))) continue

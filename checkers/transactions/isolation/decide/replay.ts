@@ -4,14 +4,14 @@
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
 import { appendTo } from '../../../core/maps.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import {
   getKeyName,
   initialElements,
   READ,
   SCALAR,
   type TransactionColumns,
-  valueFor,
+  valueOfCode,
 } from '../columns.ts'
 import type { PredicateScan } from '../scans.ts'
 import { type LevelDefinition, REAL_TIME, SESSION } from './levels.ts'
@@ -26,7 +26,7 @@ export const isValidCommitOrder = (
   { transactions, type, scans }: Pick<CommitOrderProblem, 'transactions' | 'type' | 'scans'>,
   { view, given, allowsPhantoms }: LevelDefinition,
   events: Int32Array,
-  meter: Meter,
+  meter: ResourceMeter,
 ): boolean => {
   const { size, first, end, kind, key, outcome } = transactions
   if (given === REAL_TIME && !keepsRealTime(transactions, events)) return false
@@ -140,7 +140,7 @@ class RegisterStore {
     const { transactions } = this
     return this.values.some(
       (_, key) =>
-        matches(valueFor(transactions, this.get(key, one))) &&
+        matches(valueOfCode(transactions, this.get(key, one))) &&
         !rows.has(String(getKeyName(transactions, key))),
     )
   }

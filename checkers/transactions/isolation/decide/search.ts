@@ -14,7 +14,7 @@
  * refutes strict serializability. Without it, w(x, 1), r(x), w(x, 2) is a valid order, so the history is serializable.
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import { SearchBudget } from './budget.ts'
 import type { TransactionFootprints } from './footprints.ts'
 import { buildGraph } from './known-edges.ts'
@@ -30,7 +30,7 @@ import {
 import { INFERRED, type OrderedGraph, REAL_TIME_EDGE, SESSION_EDGE } from './ordered-graph.ts'
 import { ConstraintPruner } from './prune.ts'
 import { type Clause, ClauseLearningSolver } from './solver.ts'
-import { Sweep } from './sweep.ts'
+import { OrderReplayer } from './sweep.ts'
 
 /** The budget of the first attempt, in steps per read, write and transaction. */
 const LINEAR_STEPS = 100
@@ -59,13 +59,13 @@ export interface SearchResult {
  * Searches for a commit order that satisfies the level, or for a set of transactions that has none.
  * @param steps the budget beyond linear time, or `linear` to run only the first attempt
  * @param findings receives results as soon as they are found, so that they survive a timeout
- * @throws OutOfLimits
+ * @throws LimitExceededError
  */
 export const searchCommitOrder = (
   footprints: TransactionFootprints,
   level: LevelDefinition,
   steps: number | 'linear',
-  meter: Meter,
+  meter: ResourceMeter,
   findings: SearchResult = { cores: new Map(), steps: 0 },
 ): SearchResult => {
   const length = footprints.size + footprints.key.length + footprints.source.length
@@ -148,7 +148,14 @@ export class CommitOrderSearchAttempt {
       const edges = this.pruner.prune()
       if (edges !== undefined && !this.relax({ literals: [], edges })) return
     }
-    const sweep = new Sweep(footprints, level.view, this.assumedOrders, graph, solver, budget)
+    const sweep = new OrderReplayer(
+      footprints,
+      level.view,
+      this.assumedOrders,
+      graph,
+      solver,
+      budget,
+    )
     for (let clause = sweep.findBrokenClause(); clause; clause = sweep.findBrokenClause()) {
       const refutation = solver.enforce(clause)
       if (refutation !== undefined && !this.relax(refutation)) return

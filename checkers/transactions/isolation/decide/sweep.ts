@@ -11,7 +11,12 @@
 import { NONE } from '../../../core/history/typed-arrays.ts'
 import { binarySearch } from '../../../shared/sorting.ts'
 import type { SearchBudget } from './budget.ts'
-import { FEW_CANDIDATES, isHidden, mustPrecede, type TransactionFootprints } from './footprints.ts'
+import {
+  isVersionInvisible,
+  MAX_ENUMERATED_VERSIONS,
+  mustPrecede,
+  type TransactionFootprints,
+} from './footprints.ts'
 import { EventNumbering, type RequiredOrder, type VisibilityRule } from './levels.ts'
 import type { OrderedGraph } from './ordered-graph.ts'
 import type { Clause, ClauseLearningSolver } from './solver.ts'
@@ -22,7 +27,7 @@ import type { Clause, ClauseLearningSolver } from './solver.ts'
  */
 const LOOK_BACK = 32
 
-export class Sweep {
+export class OrderReplayer {
   private readonly moments: EventNumbering
   /** The nodes replayed so far, in order. */
   private readonly done: Int32Array
@@ -184,12 +189,12 @@ export class Sweep {
       return Math.abs(graph.position[moments.begin(reader)]! - position)
     }
     const versions = all
-      .filter((one) => !isHidden(footprints, given, one, reader, earlier))
+      .filter((one) => !isVersionInvisible(footprints, given, one, reader, earlier))
       .sort((a, b) => distance(a) - distance(b))
     const choices = this.choices.get(read) ?? new Map<number, number>()
     this.choices.set(read, choices)
     for (const one of versions) if (!choices.has(one)) choices.set(one, this.solver.addVariable())
-    const versionsInProof = all.length <= FEW_CANDIDATES ? all : versions
+    const versionsInProof = all.length <= MAX_ENUMERATED_VERSIONS ? all : versions
     const writers = versionsInProof.filter((one) => one >= keys).map((one) => writer[one]!)
     return {
       literals: versions.map((one) => choices.get(one)!),

@@ -4,16 +4,19 @@
  */
 import { NONE } from '../../../core/history/history.ts'
 import { EdgeList } from '../../../shared/graph.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import { RW, WR, WW } from '../../../shared/relations.ts'
 import { READ } from '../columns.ts'
-import { linkAll, Ranges } from '../ranges.ts'
+import { addAllPairEdges, Ranges } from '../ranges.ts'
 import type { RegisterVersionOrder } from './order.ts'
 import { listReadsOfVersion } from './shown-versions.ts'
 import { findVersionWriter } from './versions.ts'
 
-/** Builds the ww, wr and rw edges between the transactions. O(n log n) @throws OutOfLimits */
-export const buildRegisterDependencies = (order: RegisterVersionOrder, meter: Meter): EdgeList => {
+/** Builds the ww, wr and rw edges between the transactions. O(n log n) @throws LimitExceededError */
+export const buildRegisterDependencies = (
+  order: RegisterVersionOrder,
+  meter: ResourceMeter,
+): EdgeList => {
   const { versions, shown, pairs } = order
   const { transactions, version } = versions
   const { kind, owner } = transactions
@@ -26,7 +29,7 @@ export const buildRegisterDependencies = (order: RegisterVersionOrder, meter: Me
   meter.poll()
   /** Adds an rw edge from every reader of the version to every transaction in `writers`. */
   const addAntiDependencies = (readVersion: number, writers: readonly number[]): void =>
-    linkAll(
+    addAllPairEdges(
       edges,
       Array.from(listReadsOfVersion(shown, readVersion), (read) => owner[read]!),
       writers,

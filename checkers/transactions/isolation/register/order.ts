@@ -11,7 +11,7 @@
 import { FAIL, NONE } from '../../../core/history/history.ts'
 import { findCyclicComponents } from '../../../shared/components.ts'
 import { buildDigraph, EdgeList } from '../../../shared/graph.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import { Ranges } from '../ranges.ts'
 import { indexVersions, type VersionIndex } from './shown-versions.ts'
 import { forEachVersionAccess, keyOfVersion, type RegisterVersions } from './versions.ts'
@@ -42,11 +42,11 @@ export interface VersionOrderCycle {
   readonly sources: readonly string[]
 }
 
-/** Infers the version order of all registers from the chosen sources. O(n log n) for n versions. @throws OutOfLimits */
+/** Infers the version order of all registers from the chosen sources. O(n log n) for n versions. @throws LimitExceededError */
 export const inferRegisterVersionOrder = (
   versions: RegisterVersions,
   chosen: readonly VersionOrderSource[],
-  meter: Meter,
+  meter: ResourceMeter,
 ): RegisterVersionOrder => {
   const shown = indexVersions(versions)
   meter.hold(shown.all.length * 8 + shown.reads.length * 4 + versions.size * 8)

@@ -3,7 +3,7 @@
  * and lost updates.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import type { AnomalyTally } from '../anomaly-tally.ts'
 import { READ } from '../columns.ts'
 import {
@@ -15,11 +15,11 @@ import {
 } from '../describe.ts'
 import type { RegisterVersions } from './versions.ts'
 
-/** Adds an anomaly to the tally for each invalid read and each lost update. O(micro-operations) @throws OutOfLimits */
+/** Adds an anomaly to the tally for each invalid read and each lost update. O(micro-operations) @throws LimitExceededError */
 export const findWrongReads = (
   versions: RegisterVersions,
   tally: AnomalyTally,
-  meter: Meter,
+  meter: ResourceMeter,
 ): void => {
   const { size, first, end, kind, outcome } = versions.transactions
   const reads = new ReadChecker(versions, tally)

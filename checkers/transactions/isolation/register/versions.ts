@@ -6,7 +6,7 @@
  * read. The numbers of initial versions follow those of all micro-operations.
  */
 import { FAIL, NONE, OK } from '../../../core/history/history.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import { linkMicroOperationsByKey, type SameKeyLinks } from '../chains.ts'
 import { READ, type TransactionColumns } from '../columns.ts'
 import { WriterIndex } from '../writers.ts'
@@ -25,10 +25,10 @@ export interface RegisterVersions extends SameKeyLinks {
   readonly ambiguous: Uint8Array
 }
 
-/** Finds the version that each external read saw and each final write installed. O(micro-operations) @throws OutOfLimits */
+/** Finds the version that each external read saw and each final write installed. O(micro-operations) @throws LimitExceededError */
 export const findRegisterVersions = (
   transactions: TransactionColumns,
-  meter: Meter,
+  meter: ResourceMeter,
 ): RegisterVersions => {
   const { size, first, end, kind, key, value, owner, outcome, keys } = transactions
   const { initial } = transactions.encodedInitials

@@ -11,7 +11,7 @@
  * the writer's writes and T's reads, which gives O(n^1.5).
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import { bucketSort } from '../../../shared/sorting.ts'
 import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
 import { INITIAL } from '../../../weak-consistency/causality/session-history.ts'
@@ -27,13 +27,13 @@ const MAX_TABLE_ENTRIES = 1 << 20
 /**
  * Computes the commit orderings that read atomic implies. O(n^1.5) , and linear if all transactions are short.
  * @param sessions whether a transaction sees the earlier transactions of its session
- * @throws OutOfLimits
+ * @throws LimitExceededError
  */
 export const inferReadAtomicOrder = (
   dependencies: ReadDependencies,
   lists: ListObservations | undefined,
   sessions: boolean,
-  meter: Meter,
+  meter: ResourceMeter,
 ): OrderConstraints => {
   const edges = new ReadAtomicEdges(dependencies, lists)
   if (sessions) edges.addSessionEdges(meter)
@@ -113,7 +113,7 @@ class ReadAtomicEdges {
   }
 
   /** Adds the edges for read-your-writes: a read must return its session's last write of the key, or a later version. */
-  addSessionEdges(meter: Meter): void {
+  addSessionEdges(meter: ResourceMeter): void {
     const {
       transactions,
       sessions,

@@ -4,7 +4,7 @@
  */
 import { FAIL, OK } from '../../../core/history/history.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import { binarySearch } from '../../../shared/sorting.ts'
 import {
   groupIntoSessions,
@@ -59,11 +59,11 @@ export const writesTo = (
 
 /**
  * Visits each transaction that has at least two external reads, and passes their index range [from, end) in `read`. @throws
- * OutOfLimits
+ * LimitExceededError
  */
 export const forEachReader = (
   { transactions, firstRead }: ReadDependencies,
-  meter: Meter,
+  meter: ResourceMeter,
   visit: (one: number, from: number, end: number) => void,
 ): void => {
   for (let one = 0; one < transactions.size; one++) {

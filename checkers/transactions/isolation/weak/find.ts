@@ -2,7 +2,7 @@
  * Finds violations of the weak isolation levels, from read committed to causal consistency. Each anomaly is named after the
  * weakest level that it violates. Causal consistency is checked first: if it holds, so do all the others.
  */
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import type { AnomalyTally } from '../anomaly-tally.ts'
 import type { TransactionColumns } from '../columns.ts'
 import type { DataType } from '../initial.ts'
@@ -45,14 +45,14 @@ export const weakLevels: ReadonlySet<string> = new Set([
  * Adds the violations of the weak levels to the tally.
  * @param requested the level that the user asked for
  * @returns the strongest levels that were searched
- * @throws OutOfLimits
+ * @throws LimitExceededError
  */
 export const findWeakLevelViolations = (
   transactions: TransactionColumns,
   type: DataType,
   requested: string,
   tally: AnomalyTally,
-  meter: Meter,
+  meter: ResourceMeter,
 ): readonly string[] => {
   const all = ['causal', 'update-atomic']
   if (!tallyViolations(causal, transactions, type, tally, meter)) return all
@@ -64,12 +64,12 @@ export const findWeakLevelViolations = (
   return all
 }
 
-/** Adds the violations of the levels up to read atomic to the tally. @throws OutOfLimits */
+/** Adds the violations of the levels up to read atomic to the tally. @throws LimitExceededError */
 const findFracturedReads = (
   transactions: TransactionColumns,
   type: DataType,
   tally: AnomalyTally,
-  meter: Meter,
+  meter: ResourceMeter,
 ): void => {
   if (!tallyViolations(readAtomicWithSessions, transactions, type, tally, meter)) return
   for (const level of levelsBelowReadAtomic)
@@ -85,7 +85,7 @@ const tallyViolations = (
   transactions: TransactionColumns,
   type: DataType,
   tally: AnomalyTally,
-  meter: Meter,
+  meter: ResourceMeter,
 ): boolean => {
   const found = searchWeakLevel(transactions, level, meter)
   for (const finding of found.findings) {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../../core/checker.ts'
 import { type EventInput, History } from '../../../core/history/history.ts'
 import { by, createHistoryBuilders, info } from '../../../testing/transactions.ts'
-import { summarizeVerdict, typesOf } from '../../../testing/verdicts.ts'
+import { listAnomalyTypes, summarizeVerdict } from '../../../testing/verdicts.ts'
 import { createListAppendChecker } from '../../list-append.ts'
 import { createRwRegisterChecker } from '../../rw-register.ts'
 
@@ -59,7 +59,7 @@ const judge = (history: History) => createRwRegisterChecker('causal')(history, u
 describe('histories from the literature', () => {
   test.each(known)('%s', (_, history, type, not) => {
     const verdict = judge(history)
-    expect([...typesOf(verdict), ...Object.keys(verdict.stats ?? {})]).toContain(type)
+    expect([...listAnomalyTypes(verdict), ...Object.keys(verdict.stats ?? {})]).toContain(type)
     expect(String(verdict.stats?.not).split(', ')).toContain(not)
   })
 
@@ -112,7 +112,7 @@ describe('a list read sees the writers of all its elements', () => {
     [[by(0, 'ay2'), by(0, 'ax1'), 'ax3', 'ryrx13'], 'causality-violation-process', 'causal'],
   ])('%j is reported as %s, which violates %s', (steps, type, not) => {
     const verdict = createListAppendChecker(not)(lists.oneByOne(...steps), unlimited)
-    expect(typesOf(verdict)).toEqual([type])
+    expect(listAnomalyTypes(verdict)).toEqual([type])
     expect(String(verdict.stats?.not).split(', ')).toContain(not)
   })
 

@@ -10,19 +10,19 @@
  * hide a violation.
  */
 import { NONE } from '../../../core/history/typed-arrays.ts'
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
 import { forEachReader, type ReadDependencies, writesTo } from './dependencies.ts'
 import type { ListObservations } from './lists.ts'
 
 /**
  * Computes the commit orderings that monotonic atomic view implies. O(n^1.5) , and linear if all transactions are short.
- * @throws OutOfLimits
+ * @throws LimitExceededError
  */
 export const inferMonotonicAtomicViewOrder = (
   dependencies: ReadDependencies,
   lists: ListObservations | undefined,
-  meter: Meter,
+  meter: ResourceMeter,
 ): OrderConstraints => {
   const edges = new MonotonicViewEdges(dependencies, lists)
   forEachReader(dependencies, meter, (_, from, end) => edges.addReaderEdges(from, end))

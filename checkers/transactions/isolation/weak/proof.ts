@@ -5,7 +5,7 @@
 import { unlimited } from '../../../core/checker.ts'
 import { OK } from '../../../core/history/history.ts'
 import { NONE } from '../../../core/history/typed-arrays.ts'
-import { Meter } from '../../../shared/limits.ts'
+import { ResourceMeter } from '../../../shared/limits.ts'
 import { IMPLIED, PROCESS, WR, WW } from '../../../shared/relations.ts'
 import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
 import {
@@ -46,12 +46,12 @@ export const buildWeakLevelProof = (
   finding: WeakLevelViolation,
   type: DataType,
   level: WeakLevel,
-  meter: Meter,
+  meter: ResourceMeter,
 ): WeakLevelProof => {
   const all = found.dependencies.transactions
   let kept = restrictTransactions(all, involvedTransactions(found, finding, level), type)
   const violates = (some: TransactionColumns): boolean =>
-    searchWeakLevel(some, level, new Meter(unlimited)).total > 0
+    searchWeakLevel(some, level, new ResourceMeter(unlimited)).total > 0
   const isWrong = (subset: TransactionColumns): boolean => {
     meter.poll()
     return violates(subset)
@@ -81,7 +81,7 @@ const anomalyNames: readonly (readonly [WeakLevel, string | undefined])[] = [
 const classifyProof = (kept: TransactionColumns, requested: WeakLevel): WeakLevelProof => {
   for (const [level, type] of anomalyNames) {
     if (!impliesWeakLevel(requested, level)) continue
-    const found = searchWeakLevel(kept, level, new Meter(unlimited))
+    const found = searchWeakLevel(kept, level, new ResourceMeter(unlimited))
     const [finding] = found.findings
     if (finding === undefined) continue
     const implied = finding.filter(({ relation }) => relation === IMPLIED)

@@ -3,7 +3,7 @@
  * the level implies. A violation is a cycle, or a read of the initial state by a transaction that had seen it overwritten.
  * Other invalid reads are separate anomalies and are ignored here.
  */
-import type { Meter } from '../../../shared/limits.ts'
+import type { ResourceMeter } from '../../../shared/limits.ts'
 import { CausalPast } from '../../../weak-consistency/causality/causal-past.ts'
 import { OrderConstraints } from '../../../weak-consistency/causality/implied.ts'
 import {
@@ -41,11 +41,11 @@ export interface WeakSearchResult {
 /** The maximum number of violations that one search returns. */
 export const MAX_FINDINGS = 10
 
-/** Searches the transactions for violations of one weak level. @throws OutOfLimits */
+/** Searches the transactions for violations of one weak level. @throws LimitExceededError */
 export const searchWeakLevel = (
   transactions: TransactionColumns,
   level: WeakLevel,
-  meter: Meter,
+  meter: ResourceMeter,
 ): WeakSearchResult => {
   const held = meter.bytes
   const writers = new WriterIndex(transactions)
@@ -72,7 +72,7 @@ const impliedOrder = (
   dependencies: ReadDependencies,
   lists: ListObservations | undefined,
   { view, sessions }: WeakLevel,
-  meter: Meter,
+  meter: ResourceMeter,
 ): OrderConstraints => {
   switch (view) {
     case 'read-committed':

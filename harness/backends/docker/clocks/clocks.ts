@@ -10,7 +10,7 @@
  */
 
 import { EnvironmentError, messageOf } from '../../../base/errors.ts'
-import { oneAtATime } from '../../../base/promises.ts'
+import { createSerialQueue } from '../../../base/promises.ts'
 import type {
   ClockReading,
   Clocks,
@@ -67,7 +67,7 @@ class NodeClocks implements RunningClocks {
   readonly #skews = new Map<string, NodeSkews>()
   #patch: Promise<VdsoPatch> | undefined
   /** Serializes reads and changes, so that none sees a half-written patch. */
-  readonly #inTurn = oneAtATime()
+  readonly #inTurn = createSerialQueue()
   #watching: NodeJS.Timeout | undefined
   #warned: string | undefined
 

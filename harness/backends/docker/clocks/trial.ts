@@ -18,7 +18,7 @@ const program = [
 const tried = new WeakMap<Agent, Promise<true | string>>()
 
 /** Returns true, or the reason why clocks cannot be shifted. The result is cached per agent. */
-export const tryClock = (agent: Agent): Promise<true | string> => {
+export const probeClockShiftSupport = (agent: Agent): Promise<true | string> => {
   const answer = tried.get(agent) ?? runTrial(agent)
   tried.set(agent, answer)
   return answer

@@ -11,7 +11,7 @@ import { baseImage } from '../../shared/engine/dockerfile.ts'
 import { openEngine } from '../../shared/engine/engine.ts'
 import { findAgentImage } from '../../shared/engine/images.ts'
 import { createRunLabels } from '../../shared/engine/labels.ts'
-import { tryVolume } from '../abilities.ts'
+import { probePowerLossSupport } from '../abilities.ts'
 import { startAgent } from '../agent.ts'
 import { dockerCluster } from '../docker.ts'
 import { removeLabelled } from '../remove.ts'
@@ -131,7 +131,9 @@ describe('a data folder on its own file system', () => {
     const storage = describeAgentStorage('plain', new Map(), labels)
     const agent = await startAgent(engine, { name, image, labels, storage })
     try {
-      expect(await tryVolume(agent)).toMatch(/^no ext4 on a loop device: .*loop-control/)
+      expect(await probePowerLossSupport(agent)).toMatch(
+        /^no ext4 on a loop device: .*loop-control/,
+      )
     } finally {
       agent.close()
       await removeLabelled(engine, (found) => found['schism.run'] === runId)

@@ -13,7 +13,7 @@ import { openEngine } from '../../shared/engine/engine.ts'
 import { labelKeys } from '../../shared/engine/labels.ts'
 import { dockerCluster } from '../docker.ts'
 
-export const counting = [
+export const counterProgram = [
   '$| = 1; print "start\\n"; open(my $data, ">>", "/data/bytes"); $data->autoflush(1);',
   'while (1) { print $data ".."; select(undef, undef, undef, 0.01) }',
 ].join(' ')
@@ -26,7 +26,7 @@ export const toySystem = (changes: Partial<System> & { spec?: () => NodeSpec } =
   options: {},
   members: (nodes) =>
     Array.from({ length: nodes }, (_, n) => ({ name: `n${n + 1}`, role: 'server', serves: true })),
-  spec: () => ({ argv: ['perl', '-MIO::Handle', '-e', counting], dataFolder: '/data' }),
+  spec: () => ({ argv: ['perl', '-MIO::Handle', '-e', counterProgram], dataFolder: '/data' }),
   ready: async (cluster: Cluster) => {
     for (const { name } of cluster.nodes)
       if ((await readCounter(cluster, name)) === 0) throw new Error(`${name} has not counted yet`)

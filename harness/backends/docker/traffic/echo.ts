@@ -7,7 +7,7 @@ import {
 } from '../../../plugin/capabilities/traffic.ts'
 import { buildProgramCommand } from '../programs.ts'
 import type { AgentLookup } from './places.ts'
-import { findDeparturePoint, groupByNode, type Topology } from './places.ts'
+import { findEgressPoint, groupByNode, type Topology } from './places.ts'
 
 /** Pings over each link. To test a link from the clients, the node pings their address, so the reply crosses that link. */
 export const measureEchoes = async (
@@ -20,9 +20,7 @@ export const measureEchoes = async (
   const numbers = [count, gapMs / 1000, waitMs / 1000, bytes]
   const orientFromNode = ({ from, to }: Link): Link =>
     from === CLIENTS ? { from: to, to: from } : { from, to }
-  const pointsByNode = groupByNode(
-    links.map((link) => findDeparturePoint(orientFromNode(link), ends)),
-  )
+  const pointsByNode = groupByNode(links.map((link) => findEgressPoint(orientFromNode(link), ends)))
   const found = await Promise.all(
     [...pointsByNode].map(async ([node, there]) => {
       const addresses = there.map(({ addresses: { ipv4 } }) => ipv4)

@@ -43,11 +43,11 @@ export interface Topology {
  * Places a link's rules at its receiver, or at its sender if the receiver is the clients.
  * @throws EnvironmentError if both ends of the link are the same, or it names an unknown node
  */
-export const findArrivalPoint = (link: Link, topology: Topology): ShapingPoint =>
+export const findIngressPoint = (link: Link, topology: Topology): ShapingPoint =>
   link.to === CLIENTS ? at(link, topology, 'out') : at(link, topology, 'in')
 
 /** Places a link's rules at its sender, or at its receiver if the sender is the clients. */
-export const findDeparturePoint = (link: Link, topology: Topology): ShapingPoint =>
+export const findEgressPoint = (link: Link, topology: Topology): ShapingPoint =>
   link.from === CLIENTS ? at(link, topology, 'in') : at(link, topology, 'out')
 
 /** Groups shaping points by the node that holds their rules, and drops duplicates. */

@@ -2,7 +2,7 @@
 import { CLIENTS, type Link } from '../../../plugin/capabilities/traffic.ts'
 import type { AgentLookup } from './places.ts'
 import {
-  findArrivalPoint,
+  findIngressPoint,
   groupByNode,
   listIpAddresses,
   type ShapingPoint,
@@ -26,7 +26,7 @@ const runSs = async (
   action: readonly string[],
 ): Promise<readonly string[]> => {
   const points = groupByNode(
-    links.map((link) => normalizeDirection(link)).map((link) => findArrivalPoint(link, topology)),
+    links.map((link) => normalizeDirection(link)).map((link) => findIngressPoint(link, topology)),
   )
   const listed = await Promise.all(
     [...points].map(([node, there]) =>

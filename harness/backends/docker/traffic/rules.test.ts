@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { findArrivalPoint, type ShapingPoint, type Topology } from './places.ts'
+import { findIngressPoint, type ShapingPoint, type Topology } from './places.ts'
 import { lossTable, parseCounts, renderDuplicateScript, renderLossScript } from './rules.ts'
 
 const member = (n: number) => ({
@@ -11,7 +11,7 @@ const ends: Topology = {
   members: [member(1), member(2), member(3)],
   host: { ipv4: '198.18.0.1', ipv6: undefined },
 }
-const place = (from: string, to: string): ShapingPoint => findArrivalPoint({ from, to }, ends)
+const place = (from: string, to: string): ShapingPoint => findIngressPoint({ from, to }, ends)
 
 describe('renderLossScript', () => {
   it('drops a percentage of packets in both IP families, and counts seen and dropped packets', () => {

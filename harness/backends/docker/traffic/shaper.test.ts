@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { findDeparturePoint, type Topology } from './places.ts'
+import { findEgressPoint, type Topology } from './places.ts'
 import { formatNetemArguments, needsClientsDevice, renderShapeScript } from './shaper.ts'
 
 const ends: Topology = {
@@ -15,7 +15,7 @@ const corrupt = { kind: 'corrupt', percent: 2 } as const
 
 describe('renderShapeScript', () => {
   it('gives each link its own class at the sender', () => {
-    const place = findDeparturePoint({ from: 'n1', to: 'n2' }, ends)
+    const place = findEgressPoint({ from: 'n1', to: 'n2' }, ends)
     expect(renderShapeScript([{ place, shape: { rateKbitS: 1000 } }])).toBe(
       `qdisc add dev eth0 root handle 1: htb default 0
 class add dev eth0 parent 1: classid 1:10 htb rate 100gbit quantum 60000
@@ -26,7 +26,7 @@ qdisc add dev eth0 parent 1:10 handle 10: tbf rate 1000kbit burst 8192 latency 4
     )
   })
   it('redirects packets from clients through an ifb device', () => {
-    const place = findDeparturePoint({ from: 'clients', to: 'n1' }, ends)
+    const place = findEgressPoint({ from: 'clients', to: 'n1' }, ends)
     const links = [{ place, shape: { delay } }]
     expect(needsClientsDevice(links)).toBe(true)
     expect(renderShapeScript(links)).toBe(
@@ -42,7 +42,7 @@ qdisc add dev schism0 parent 1:10 handle 100: netem limit 50000 delay 50ms 10ms 
     )
   })
   it('attaches netem below the token bucket of the same link', () => {
-    const place = findDeparturePoint({ from: 'n1', to: 'n2' }, ends)
+    const place = findEgressPoint({ from: 'n1', to: 'n2' }, ends)
     const script = renderShapeScript([{ place, shape: { rateKbitS: 1000, delay } }])
     expect(script).toContain('parent 10:1 handle 100: netem')
   })

@@ -33,7 +33,7 @@ const RATE_BURST_BYTES = 8192
 const NETEM_LIMIT = 50_000
 
 /** A shell command that removes all shaping. It hides the errors that occur if there is nothing to remove. */
-export const unshapeScript = [
+export const clearShapingScript = [
   `tc qdisc del dev ${nodeDevice} root`,
   `tc qdisc del dev ${nodeDevice} clsact`,
   `ip link del ${clientsDevice}`,

@@ -8,7 +8,7 @@ import { openEngine } from '../../shared/engine/engine.ts'
 import { runCommand } from '../channel.ts'
 import { dockerCluster } from '../docker.ts'
 import { canPing, listLeftovers, logDuration, toyRequest } from '../testing/toy-cluster.ts'
-import { findDeparturePoint, type Topology } from './places.ts'
+import { findEgressPoint, type Topology } from './places.ts'
 import { type LinkShape, renderShapeScript } from './shaper.ts'
 
 /** Fake nodes, used only to generate scripts. */
@@ -274,7 +274,7 @@ describe('shaped links', () => {
   })
 
   it('get netem arguments that tc accepts', async () => {
-    const place = findDeparturePoint({ from: 'n1', to: 'n2' }, ends)
+    const place = findEgressPoint({ from: 'n1', to: 'n2' }, ends)
     const delay = { kind: 'delay', ms: 50, jitterMs: 10 } as const
     const shapes: LinkShape[] = [
       { delay: { ...delay, distribution: 'uniform' } },

@@ -4,15 +4,15 @@
  * netfilter queue. Delay, reordering and corruption use netem if the kernel has it, and otherwise the queue.
  */
 
-import { oneAtATime, succeeds } from '../../../base/promises.ts'
+import { createSerialQueue, succeeds } from '../../../base/promises.ts'
 import type { Link, Shaping, ShapingCount, Traffic } from '../../../plugin/capabilities/traffic.ts'
 import type { Agent } from '../agent.ts'
 import { deleteTables } from '../nft.ts'
 import { countBadChecksums, measureEchoes } from './echo.ts'
 import type { AgentLookup } from './places.ts'
 import {
-  findArrivalPoint,
-  findDeparturePoint,
+  findEgressPoint,
+  findIngressPoint,
   groupByNode,
   listIpAddresses,
   type NetworkMember,
@@ -30,12 +30,12 @@ import {
   renderLossScript,
 } from './rules.ts'
 import {
+  clearShapingScript,
   clientsDevice,
   type LinkShape,
   needsClientsDevice,
   renderShapeScript,
   type ShapedLink,
-  unshapeScript,
 } from './shaper.ts'
 
 export const createNodeTraffic = (agentOf: AgentLookup, topology: Topology): Traffic => {
@@ -117,11 +117,11 @@ const shapeByRules = (agentOf: AgentLookup, topology: Topology) => {
 }
 
 const arrivalsOf = (links: readonly Link[], topology: Topology): readonly ShapingPoint[] =>
-  links.map((link) => findArrivalPoint(link, topology))
+  links.map((link) => findIngressPoint(link, topology))
 
 /** Returns a function that serializes work per node. */
 const oneAtATimeOn = ({ members }: Topology) => {
-  const turns = new Map(members.map((member) => [member, oneAtATime()]))
+  const turns = new Map(members.map((member) => [member, createSerialQueue()]))
   return <T>(member: NetworkMember, work: () => Promise<T>): Promise<T> => turns.get(member)!(work)
 }
 
@@ -173,8 +173,8 @@ const shapeByQueue = (agentOf: AgentLookup, topology: Topology) => {
 const linksAt = (member: NetworkMember, topology: Topology): readonly ShapingPoint[] => {
   const peers = topology.members.filter((peer) => peer !== member).map(({ name }) => name)
   return [
-    ...[...peers, 'clients'].map((from) => findArrivalPoint({ from, to: member.name }, topology)),
-    findArrivalPoint({ from: member.name, to: 'clients' }, topology),
+    ...[...peers, 'clients'].map((from) => findIngressPoint({ from, to: member.name }, topology)),
+    findIngressPoint({ from: member.name, to: 'clients' }, topology),
   ]
 }
 
@@ -201,7 +201,7 @@ const shapeByQdiscs = (agentOf: AgentLookup, topology: Topology) => {
     const device = needsClientsDevice(links)
       ? `ip link add ${clientsDevice} type ifb && ip link set ${clientsDevice} up && `
       : ''
-    const command = `${unshapeScript}; ${links.length === 0 ? 'true' : `${device}tc -batch -`}`
+    const command = `${clearShapingScript}; ${links.length === 0 ? 'true' : `${device}tc -batch -`}`
     return agentOf(member).runIn(member.pid, ['sh', '-c', command], renderShapeScript(links))
   }
   const rebuildAt = async (places: readonly ShapingPoint[]): Promise<void> => {
@@ -210,7 +210,7 @@ const shapeByQdiscs = (agentOf: AgentLookup, topology: Topology) => {
   }
   return {
     set: (links: readonly Link[], shaping: QdiscShaping): Promise<void> => {
-      const places = links.map((link) => findDeparturePoint(link, topology))
+      const places = links.map((link) => findEgressPoint(link, topology))
       const before = shapings.get(shaping.kind)?.places ?? []
       shapings.set(shaping.kind, { places, shaping })
       return rebuildAt([...before, ...places])

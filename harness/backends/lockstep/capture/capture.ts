@@ -13,7 +13,7 @@ import type { Supervisor } from '../supervisor.ts'
 import { maskBytes } from './masking.ts'
 import type { Packet } from './packet.ts'
 import { formatPcap } from './pcap.ts'
-import { toReadable } from './readable.ts'
+import { toPrintableText } from './readable.ts'
 
 type DiskCall = EventFields<'disk_call'> & { readonly at: number }
 
@@ -25,7 +25,7 @@ const EVENT_BYTES = 300
 const describeDiskCall = ({ action, file, detail, bytes }: DiskCall): string => {
   const name = file || (action === 'sync' ? 'all files' : 'the data folder')
   if (action !== 'write') return `${action} ${name}${detail && ` to ${detail}`}`
-  const whole = toReadable(maskBytes(bytes), '')
+  const whole = toPrintableText(maskBytes(bytes), '')
   // The last word of a write that was cut off may be the start of a secret.
   const isCut = bytes.length < Number.parseInt(detail, 10)
   const content = isCut ? `${whole.replace(/[^\s"',]*$/, '')}…` : whole

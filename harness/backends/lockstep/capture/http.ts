@@ -1,7 +1,7 @@
 /** HTTP/1, as in `POST /orders idempotency-key: 7 {"amount":5}` and `201 Created {"id":1}`. */
 import { HTTPParser } from 'http-parser-js'
 import type { Protocol } from './packet.ts'
-import { toReadable } from './readable.ts'
+import { toPrintableText } from './readable.ts'
 
 /** Headers that libraries add, and that say nothing about the application. */
 const ROUTINE =
@@ -28,7 +28,7 @@ export const http: Protocol = {
     }
     const toReader = (parser: typeof requests) => {
       parser[HTTPParser.kOnBody] = (chunk, start, length) =>
-        say(toReadable(chunk.subarray(start, start + length)))
+        say(toPrintableText(chunk.subarray(start, start + length)))
       return (bytes: Buffer): void => {
         if (parser.execute(bytes) !== bytes.length) throw new Error('expected HTTP')
       }

@@ -3,7 +3,7 @@
  * The supervisor sees only what the programs send, so the headers of IP, TCP and UDP are made up here, without checksums.
  */
 import { addressOf } from '../servers/jail.ts'
-import { START } from '../servers/log.ts'
+import { RUN_START_DATE } from '../servers/log.ts'
 import type { Packet } from './packet.ts'
 
 const MAGIC_FOR_NANOSECONDS = 0xa1b23c4d
@@ -27,7 +27,7 @@ const formatFileHeader = (): Buffer => {
 /** Returns the header of a record with that of IP. @param size of all that follows */
 const formatRecord = ({ at, from, to }: Packet, protocol: number, size: number): Buffer => {
   const record = Buffer.alloc(HEADER.record + HEADER.ip)
-  record.writeUInt32BE(START.getTime() / 1000 + Math.floor(at / 1e9))
+  record.writeUInt32BE(RUN_START_DATE.getTime() / 1000 + Math.floor(at / 1e9))
   record.writeUInt32BE(at % 1e9, 4)
   for (const place of [8, 12]) record.writeUInt32BE(HEADER.ip + size, place)
   const ip = record.subarray(HEADER.record)

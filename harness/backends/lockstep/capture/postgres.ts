@@ -5,7 +5,7 @@
 import type { BackendMessage } from 'pg-protocol/dist/messages.js'
 import { Parser } from 'pg-protocol/dist/parser.js'
 import type { Protocol } from './packet.ts'
-import { shorten, toReadable } from './readable.ts'
+import { shorten, toPrintableText } from './readable.ts'
 
 const MAJOR_VERSION = 3
 /** In place of the version, this asks for TLS or GSS, or cancels a query. */
@@ -22,7 +22,7 @@ const readStrings = (body: Buffer, count: number): readonly string[] =>
 /** A value in the binary format has no type here. Integers are the most common ones, and start with a zero or with all bits set. */
 const describeValue = (bytes: Buffer): string => {
   const isInteger = [2, 4, 8].includes(bytes.length) && (bytes[0] === 0 || bytes[0] === 255)
-  if (!isInteger) return shorten(toReadable(bytes), MAX_VALUE)
+  if (!isInteger) return shorten(toPrintableText(bytes), MAX_VALUE)
   return String(bytes.length === 8 ? bytes.readBigInt64BE() : bytes.readIntBE(0, bytes.length))
 }
 

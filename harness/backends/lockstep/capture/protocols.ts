@@ -4,7 +4,7 @@ import { http } from './http.ts'
 import { maskPackets } from './masking.ts'
 import type { Packet, Protocol } from './packet.ts'
 import { postgres } from './postgres.ts'
-import { toReadable } from './readable.ts'
+import { toPrintableText } from './readable.ts'
 import { redis } from './redis.ts'
 
 /** The characters of one packet's text, and of all texts. A few bytes can stand for a long prepared statement. */
@@ -16,7 +16,7 @@ const isTls = (bytes: Buffer): boolean =>
   bytes[0]! >= 20 && bytes[0]! <= 23 && bytes[1] === 3 && bytes[2]! <= 4
 
 const describeUnknown = (bytes: Buffer): string =>
-  isTls(bytes) ? `${bytes.length} encrypted bytes` : toReadable(bytes)
+  isTls(bytes) ? `${bytes.length} encrypted bytes` : toPrintableText(bytes)
 
 const openConnection = (
   first: Packet,
@@ -54,7 +54,7 @@ const describePackets = (
   const connections = new Map<number, (packet: Packet) => string>()
   const describe = (packet: Packet): string => {
     const { connection, bytes } = packet
-    if (connection === 0) return `UDP ${toReadable(bytes)}`
+    if (connection === 0) return `UDP ${toPrintableText(bytes)}`
     if (bytes.length === 0) return 'resets the connection'
     if (!connections.has(connection)) connections.set(connection, openConnection(packet, hide))
     return connections.get(connection)!(packet)

@@ -6,7 +6,7 @@ const MAX_READ = 8192
 const STRINGS = /[ -~]{3,}/g
 
 /** Returns text as one line, and the strings of anything else. @param otherwise stands for bytes that have no strings */
-export const toReadable = (bytes: Buffer, otherwise = `${bytes.length} bytes`): string => {
+export const toPrintableText = (bytes: Buffer, otherwise = `${bytes.length} bytes`): string => {
   const start = bytes.subarray(0, MAX_READ)
   const text = isUtf8(bytes) ? start.toString().replaceAll(/\s+/g, ' ').trim() : undefined
   if (text !== undefined && !/\p{Cc}/u.test(text)) return text

@@ -1,7 +1,7 @@
 /** The protocol of Redis and Valkey (RESP), as in `SET price:1 20` and `OK`. */
 import { Decoder, RESP_TYPES } from 'ioredis/built/resp/decoder.js'
 import type { Protocol } from './packet.ts'
-import { shorten, toReadable } from './readable.ts'
+import { shorten, toPrintableText } from './readable.ts'
 
 const MAX_VALUE = 200
 /** How much of a script or its digest is shown. The keys and arguments after it say more. */
@@ -11,7 +11,7 @@ const MAX_SCRIPT = new Map([
 ])
 
 const describeValue = (value: unknown): string => {
-  if (Buffer.isBuffer(value)) return shorten(toReadable(value), MAX_VALUE) || '""'
+  if (Buffer.isBuffer(value)) return shorten(toPrintableText(value), MAX_VALUE) || '""'
   if (Array.isArray(value)) return `[${value.map(describeValue).join(', ')}]`
   return value === null ? 'nil' : String(value)
 }

@@ -127,7 +127,7 @@ export class Cursor {
 }
 
 /** Returns the index of the first of `count` sorted items for which `isAfter` holds, or `count`. */
-export const findFirst = (count: number, isAfter: (index: number) => boolean): number => {
+export const findPartitionPoint = (count: number, isAfter: (index: number) => boolean): number => {
   let [low, high] = [0, count]
   while (low < high) {
     const middle = (low + high) >>> 1

@@ -8,7 +8,7 @@ import type { GoFunction, GoFunctionList } from './go.ts'
 const MAX_INLINED_SIZE = 1000
 
 /** Returns the places sorted by address. `owner` is the index of the function that has run if a thread gets there. */
-export const listEntrances = ({ functions, listLines }: GoFunctionList) => {
+export const listGoEntryPoints = ({ functions, listLines }: GoFunctionList) => {
   const rows = functions.map(listLines)
   // Of the functions that have code for a line, the line belongs to the one that begins closest before it.
   const owners = new Map<string, number>()

@@ -7,11 +7,17 @@ import { closeSync, fstatSync, openSync, readlinkSync, writeFileSync } from 'nod
 import { basename } from 'node:path'
 import type { CodePlace } from '../../../plugin/capabilities/preemption.ts'
 import type { EventFields } from '../protocol.ts'
-import { type CodeFunction, Elf, type FunctionList, findFirst, type Section } from './elf.ts'
+import {
+  type CodeFunction,
+  Elf,
+  type FunctionList,
+  findPartitionPoint,
+  type Section,
+} from './elf.ts'
 import { isGoProgram, listGoFunctions } from './go.ts'
-import { listEntrances } from './go-entrances.ts'
+import { listGoEntryPoints } from './go-entrances.ts'
 import { InstructionFinder } from './instructions.ts'
-import { isInstalled, isRuntime } from './programs.ts'
+import { isRuntime, isSystemProgram } from './programs.ts'
 import { listNativeFunctions } from './symbols.ts'
 
 /** The order of `Purpose` in `supervisor/state.h`. */
@@ -84,7 +90,7 @@ export class PlaceTable {
 
   private listPlacesOf({ start, size }: CodeFunction): readonly number[] {
     const [from, to] = [start, start + size].map((address) =>
-      findFirst(this.owners.length, (index) => this.readAddress(index) >= address),
+      findPartitionPoint(this.owners.length, (index) => this.readAddress(index) >= address),
     ) as [number, number]
     return Array.from({ length: to - from }, (_, nth) => from + nth)
   }
@@ -128,14 +134,14 @@ const buildTable = (id: number, purpose: Purpose, elf: Elf, text: Section): Plac
   if (purpose === 'pauses') return create(all, listPausePlaces(all, finder))
   const own = { ...all, functions: all.functions.filter(({ isOwn }) => isOwn) }
   const isSound = listPausePlaces(own, finder).length > 0
-  return create(own, isSound ? listEntrances(own) : [])
+  return create(own, isSound ? listGoEntryPoints(own) : [])
 }
 
 /** Returns undefined for a program that gets no probes. @throws RangeError if the file is malformed */
 const loadTable = (fd: number, path: string, purpose: Purpose): PlaceTable | undefined => {
   if (isRuntime(path)) return undefined
   const elf = new Elf(fd)
-  if (purpose === 'coverage' && (isInstalled(path) || !isGoProgram(elf))) return undefined
+  if (purpose === 'coverage' && (isSystemProgram(path) || !isGoProgram(elf))) return undefined
   if (RUNTIME_SYMBOL.test(elf.readSection('.dynstr').bytes.toString('latin1'))) return undefined
   const text = elf.readSection('.text')
   const hash = createHash('sha1')

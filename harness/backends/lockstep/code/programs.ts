@@ -10,7 +10,7 @@ const INSTALLED =
 
 export const isRuntime = (path: string): boolean => RUNTIME.test(basename(path))
 
-export const isNode = (path: string): boolean => /^node(js)?$/.test(basename(path))
+export const isNodeJsBinary = (path: string): boolean => /^node(js)?$/.test(basename(path))
 
 /** Whether the program has come with the system, so that it is not the user's. */
-export const isInstalled = (path: string): boolean => INSTALLED.test(path)
+export const isSystemProgram = (path: string): boolean => INSTALLED.test(path)

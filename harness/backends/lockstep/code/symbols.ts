@@ -8,7 +8,7 @@ import {
   Cursor,
   type Elf,
   type FunctionList,
-  findFirst,
+  findPartitionPoint,
   readString,
   readWord,
 } from './elf.ts'
@@ -87,7 +87,8 @@ export const listNativeFunctions = (elf: Elf): FunctionList => {
     ? readSymbols(elf, '.symtab', '.strtab')
     : [...readFrames(elf), ...readSymbols(elf, '.dynsym', '.dynstr')]
   const rows = readLineRows(elf, (file) => !LIBRARY_FILE.test(file))
-  const findRow = (address: number) => findFirst(rows.length, (at) => rows[at]!.address >= address)
+  const findRow = (address: number) =>
+    findPartitionPoint(rows.length, (at) => rows[at]!.address >= address)
   const listLines = ({ start, size }: CodeFunction) =>
     rows.slice(findRow(start), findRow(start + size))
   // A template of the library may have the program's own code inlined, as `std::thread` has the body of its lambda.

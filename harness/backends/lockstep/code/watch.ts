@@ -3,13 +3,13 @@ import { basename } from 'node:path'
 import { milliseconds, sleep } from '../../../base/clock.ts'
 import { succeeds } from '../../../base/promises.ts'
 import type { RunningCluster } from '../../cluster.ts'
-import type { CodeUse, RunControls } from '../../controls.ts'
+import type { ExecutedCodeInfo, RunControls } from '../../controls.ts'
 import type { Scheduler } from '../../shared/simulated/scheduler.ts'
 import type { Supervisor } from '../supervisor.ts'
 import type { GoFunction } from './go.ts'
 import { REPORT_PERIOD_MS, readNodeCoverage } from './node-coverage.ts'
 import { findPlaceTable } from './place-tables.ts'
-import { isInstalled, isNode, isRuntime } from './programs.ts'
+import { isNodeJsBinary, isRuntime, isSystemProgram } from './programs.ts'
 
 export interface WatchedNode {
   readonly name: string
@@ -19,7 +19,7 @@ export interface WatchedNode {
   readonly root: string
 }
 
-export class CodeWatch {
+export class ExecutedCodeTracker {
   private readonly threaded = new Map<string, boolean>()
   /** For each table, the places that a thread has reached. */
   private readonly reached = new Map<number, number[]>()
@@ -60,9 +60,9 @@ export class CodeWatch {
   }
 
   private noteThreads({ name, isOwn }: WatchedNode, path: string): void {
-    this.hasNode ||= isOwn && isNode(path)
+    this.hasNode ||= isOwn && isNodeJsBinary(path)
     if (isRuntime(path)) return
-    this.threaded.set(name, this.threaded.get(name) || (isOwn && !isInstalled(path)))
+    this.threaded.set(name, this.threaded.get(name) || (isOwn && !isSystemProgram(path)))
   }
 
   private async readNodeReports(): Promise<void> {
@@ -74,7 +74,7 @@ export class CodeWatch {
     await supervisor.readFiles('coverage', read, (functions) => (this.nodeFunctions = functions))
   }
 
-  private summarize(): CodeUse {
+  private summarize(): ExecutedCodeInfo {
     // Nodes may share code, and a generic function has one copy for each type.
     const functions = new Map<string, boolean>()
     for (const [name, isReached] of [...this.listGoFunctions(), ...this.nodeFunctions])

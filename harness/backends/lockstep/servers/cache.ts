@@ -25,7 +25,12 @@ import { cacheFolder } from '../../../base/cache-folder.ts'
 import { wallTime } from '../../../base/clock.ts'
 import { findLiveness, identifyOwnController } from '../../../base/controller.ts'
 import { computeDigest } from '../../../base/digest.ts'
-import { catchMessages, EnvironmentError, messageOf, UsageError } from '../../../base/errors.ts'
+import {
+  collectErrorMessages,
+  EnvironmentError,
+  messageOf,
+  UsageError,
+} from '../../../base/errors.ts'
 
 const DEFAULT_SIZE_LIMIT = '10GB'
 /** The free disk space that is required before a cache entry is created. */
@@ -82,7 +87,7 @@ export const pinCacheEntry = (name: string): void => {
 }
 
 const touchLock = (folder: string): void => {
-  catchMessages(() => lutimesSync(`${folder}.lock`, wallTime(), wallTime()))
+  collectErrorMessages(() => lutimesSync(`${folder}.lock`, wallTime(), wallTime()))
 }
 
 const listPins = (folder: string): readonly string[] =>
@@ -112,7 +117,7 @@ const listEntries = (): readonly string[] =>
 /** A lock is a symlink whose target identifies the owning process. Returns '' if there is no lock. */
 const readOwner = (folder: string): string => {
   let owner = ''
-  catchMessages(() => {
+  collectErrorMessages(() => {
     owner = readlinkSync(`${folder}.lock`)
   })
   return owner
@@ -167,7 +172,7 @@ const makeEntry = async (folder: string, make: MakeEntry, signal: AbortSignal) =
   const unfinished = unfinishedFolder(folder, identifyOwnController())
   const full = new AbortController()
   const checkSpace = (): void => {
-    for (const problem of catchMessages(() => requireSpace(FULL_BYTES)))
+    for (const problem of collectErrorMessages(() => requireSpace(FULL_BYTES)))
       full.abort(new EnvironmentError(problem))
   }
   const watch = setInterval(() => {

@@ -1,7 +1,7 @@
 /** Starts the process that runs a system's clients (`guest.ts`), and stands in for them outside. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
-import { defined } from '../../../../results/defined.ts'
+import { omitUndefined } from '../../../../results/defined.ts'
 import { computeDigest } from '../../../base/digest.ts'
 import { BrokenClient } from '../../../base/errors.ts'
 import { GUEST_PROGRAM } from '../../../base/source-places.ts'
@@ -9,7 +9,7 @@ import type { Clients, OpenClient, Session, SetupRequest } from '../../../plugin
 import type { DataType } from '../../../plugin/data-types.ts'
 import type { Lockstep } from '../environment.ts'
 import { FIXED_VARIABLES, listHostFolders, type ProgramSandbox } from '../program-sandbox.ts'
-import type { ClientNews, GuestMethods, HostMethods, Layout } from './guest.ts'
+import type { ClientStatusUpdate, GuestMethods, HostMethods, Layout } from './guest.ts'
 import type { GuestProgram } from './guest-bundle.ts'
 import { NodeLog } from './log.ts'
 import { Rpc } from './rpc.ts'
@@ -52,7 +52,7 @@ export class GuestClients {
   /** Whether the last output was the unfinished part of a long call. */
   private isInCall = false
   private readonly sessions = new WeakMap<Session, number>()
-  private readonly news = new Map<number, ClientNews>()
+  private readonly news = new Map<number, ClientStatusUpdate>()
 
   constructor(
     { supervisor, clock, giveUp }: Lockstep,
@@ -129,7 +129,7 @@ export class GuestClients {
       return {
         invoke: (call, signal) => this.rpc.call('invoke', [client, call], signal),
         close: () => this.rpc.call('close', client),
-        ...defined({ safe }),
+        ...omitUndefined({ safe }),
         ...(hasServedBy && { servedBy: () => this.news.get(client)?.servedBy }),
         ...(hasSent && { sent: () => this.news.get(client)?.sent ?? [] }),
       }

@@ -3,7 +3,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
-import { defined } from '../../../../results/defined.ts'
+import { omitUndefined } from '../../../../results/defined.ts'
 import { milliseconds, sleep } from '../../../base/clock.ts'
 import { succeeds } from '../../../base/promises.ts'
 import type { ReportedClock } from '../../../plugin/capabilities/clocks.ts'
@@ -26,7 +26,7 @@ import { type ClientProgram, GuestClients } from './clients.ts'
 import { toClusterNode } from './guest.ts'
 import { createJail, type Jail, type JailPlan } from './jail.ts'
 import { Links } from './links.ts'
-import { START } from './log.ts'
+import { RUN_START_DATE } from './log.ts'
 import { ServerNode } from './node.ts'
 import { SupervisedRequests } from './requests.ts'
 import { startInOrder } from './start-order.ts'
@@ -137,7 +137,7 @@ class ServerCluster {
     return {
       nodes: nodes.map(({ plan }) => toClusterNode(plan.peer)),
       helpers: helpers.map(({ plan }) => toClusterNode(plan.peer)),
-      ...defined({ spareDisks: system.spareDisks }),
+      ...omitUndefined({ spareDisks: system.spareDisks }),
       facts: {
         cluster: 'made of processes on virtual time',
         image: [...new Set(all.map(({ plan }) => plan.image.name))].join(', '),
@@ -235,7 +235,7 @@ class ServerCluster {
     const halfMs = (clock.now() / 1e6 - beforeMs) / 2
     return (
       reported && {
-        offsetMs: reported.ms - START.getTime() - beforeMs - halfMs,
+        offsetMs: reported.ms - RUN_START_DATE.getTime() - beforeMs - halfMs,
         withinMs: reported.withinMs + halfMs,
       }
     )

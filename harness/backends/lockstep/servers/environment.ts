@@ -15,12 +15,12 @@ import { readVersions } from '../../shared/versions.ts'
 import { COVERAGE_SCRIPT, COVERAGE_SCRIPT_PATH, withCoverageScript } from '../code/node-coverage.ts'
 import { type LockstepRun, lockstepEnvironment } from '../environment.ts'
 import { planProgramSandbox } from '../program-sandbox.ts'
-import { refuseSettings } from '../support.ts'
+import { whySettingsUnsupported } from '../support.ts'
 import { type ClusterPlan, createServerCluster } from './cluster.ts'
 import { bundleSystem } from './guest-bundle.ts'
 import { ensureImageFiles, prepareImagesOnce } from './image-files.ts'
 import { addressOf, type JailPlan } from './jail.ts'
-import { START } from './log.ts'
+import { RUN_START_DATE } from './log.ts'
 
 /** @throws EnvironmentError if the container engine does not answer */
 export const lockstepServerEnvironment = async (
@@ -67,7 +67,7 @@ export const lockstepServerEnvironment = async (
   }
   return {
     ...environment,
-    origin: START,
+    origin: RUN_START_DATE,
     up: async (request) => {
       await (environment.clock as Scheduler).standStill(prepare(request))
       return environment.up(request)
@@ -107,7 +107,7 @@ const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> 
   for (const peer of peers) {
     const spec = system.spec(peer, peers, options)
     // Options can change a node's settings after the backend has accepted the run.
-    const refusal = refuseSettings(peer.name, spec.settings)
+    const refusal = whySettingsUnsupported(peer.name, spec.settings)
     if (refusal !== undefined) throw new EnvironmentError(`virtual time ${refusal}`, 'unsupported')
     const files = Object.entries(spec.files ?? {}).map(
       async ([path, text]) => [path, typeof text === 'string' ? text : await text()] as const,

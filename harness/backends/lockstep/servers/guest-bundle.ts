@@ -12,7 +12,7 @@ import { findPlugInFile, listPlugInNames } from '../../../base/catalog.ts'
 import { computeDigest } from '../../../base/digest.ts'
 import { messageOf, UsageError } from '../../../base/errors.ts'
 import { resolveGuestPlaces } from '../../../base/source-places.ts'
-import { findOwnModule } from '../../../judge/user-file.ts'
+import { resolveSchismModule } from '../../../judge/user-file.ts'
 import type { SystemSource } from '../../backend.ts'
 import { ensureCacheEntry, type WaitOptions } from './cache.ts'
 import { implicitGlobals } from './implicit-globals.ts'
@@ -130,7 +130,7 @@ const bundleGuest = async (text: string, needsMap: boolean) => {
       async handler(name, from) {
         if (from === undefined) return entry
         return (
-          findOwnModule(name) ??
+          resolveSchismModule(name) ??
           (from.includes('/node_modules/')
             ? null
             : ((await this.resolve(name, from)) ?? this.resolve(name, entry)))

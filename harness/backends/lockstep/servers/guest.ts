@@ -14,7 +14,7 @@ import { findNode } from '../../cluster.ts'
 import { createTcpMessages } from '../../shared/node/messages.ts'
 import { Rpc } from './rpc.ts'
 
-export interface ClientNews {
+export interface ClientStatusUpdate {
   readonly client: number
   readonly servedBy: string | undefined
   readonly sent: readonly string[] | undefined
@@ -25,7 +25,7 @@ export type HostMethods = {
   exec(request: { readonly node: string; readonly argv: readonly string[] }): Promise<string>
   argv(node: string): Promise<readonly string[]>
   /** Reports `Client.sent` and changes of `Client.servedBy`, which schism must be able to read without waiting. */
-  news(news: ClientNews): void
+  news(news: ClientStatusUpdate): void
 }
 
 export type GuestMethods = ReturnType<typeof createMethods>

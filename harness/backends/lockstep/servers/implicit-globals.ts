@@ -3,7 +3,7 @@
  * only works there if the global variable exists.
  */
 import type { Plugin } from 'rolldown'
-import { catchMessages } from '../../../base/errors.ts'
+import { collectErrorMessages } from '../../../base/errors.ts'
 
 type Node = { readonly type?: string; readonly name?: string; readonly [field: string]: unknown }
 
@@ -36,7 +36,7 @@ export const implicitGlobals: Plugin = {
     handler(code) {
       let names: readonly string[] = []
       // A file that does not parse as a module is left to the bundler.
-      catchMessages(() => (names = listImplicitGlobals(this.parse(code))))
+      collectErrorMessages(() => (names = listImplicitGlobals(this.parse(code))))
       const declarations = names.map((name) => `globalThis.${name} ??= undefined;`).join('')
       return names.length === 0 ? null : declarations + code
     },

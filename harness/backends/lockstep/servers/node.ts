@@ -1,7 +1,7 @@
 /** One node or helper of a real system under the supervisor: its process, its log, and commands that run beside it. */
 import { readdirSync } from 'node:fs'
 import type { Exit } from '../../../../checkers/shared/fault-events.ts'
-import { defined } from '../../../../results/defined.ts'
+import { omitUndefined } from '../../../../results/defined.ts'
 import { milliseconds } from '../../../base/clock.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
@@ -202,7 +202,7 @@ export class ServerNode implements StartingNode {
       kind: 'exit',
       node: this.name,
       exitCode,
-      ...defined({ signal: signal ?? undefined, isSupervised: this.plan.spec.isSupervised }),
+      ...omitUndefined({ signal: signal ?? undefined, isSupervised: this.plan.spec.isSupervised }),
       ...quoteLoggedError(this.readOutput()),
       upMs: Math.round(upNs / 1e6),
     })

@@ -5,8 +5,8 @@ import { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from '../build.ts'
 import type { Journal } from '../journal.ts'
 import {
-  type Difference,
   type JailSettings,
+  type KernelDifference,
   type ProcessTree,
   Supervisor,
   type TreeSpec,
@@ -52,7 +52,7 @@ export interface SupervisedResult {
   readonly ns: number
   readonly digest: string
   /** Those that are more than a call with a fallback. */
-  readonly differences: readonly Difference[]
+  readonly differences: readonly KernelDifference[]
 }
 
 /** @throws Error if the supervisor prints anything, as it does when a sanitizer objects */
@@ -62,8 +62,8 @@ export const runSupervised = async (
 ): Promise<SupervisedResult> => {
   const clock = new Scheduler(seconds(100_000))
   const executable = options.executable ?? (await ensureSupervisor(flags))
-  const differences: Difference[] = []
-  const onDifference = (one: Difference) => one.kind !== 'OPTIONAL' && differences.push(one)
+  const differences: KernelDifference[] = []
+  const onDifference = (one: KernelDifference) => one.kind !== 'OPTIONAL' && differences.push(one)
   const supervisor = await Supervisor.start(clock, { ...options, executable, seed, onDifference })
   for (const folder of SYSTEM_FOLDERS) supervisor.bind(folder, folder)
   for (const [source, target] of mounts) supervisor.bind(source, target)

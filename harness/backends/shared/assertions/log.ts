@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FailedAssertion, Observation } from '../../../../checkers/shared/fault-events.ts'
 import { ASSERTIONS_FILE, type ExpectedAssertion } from '../../../../results/assertions.ts'
-import { cleanText } from '../../../base/foreign-text.ts'
+import { sanitizeText } from '../../../base/foreign-text.ts'
 import type { RunningCluster } from '../../cluster.ts'
 
 /** Limits that keep a system from flooding the history and the reports. */
@@ -16,7 +16,7 @@ const MAX_TEXT = 1000
 
 /** Secrets are masked before the cut, which could otherwise leave half of one. */
 const shorten = (text: string): string => {
-  const clean = cleanText(text)
+  const clean = sanitizeText(text)
   return clean.length > MAX_TEXT ? `${clean.slice(0, MAX_TEXT)}…` : clean
 }
 

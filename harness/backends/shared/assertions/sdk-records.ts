@@ -4,7 +4,7 @@
  */
 import { closeSync, existsSync, fstatSync, readSync } from 'node:fs'
 import { z } from 'zod'
-import { defined } from '../../../../results/defined.ts'
+import { omitUndefined } from '../../../../results/defined.ts'
 import { openRegularFile } from '../../../../results/regular-file.ts'
 import { messageOf } from '../../../base/errors.ts'
 import type { System } from '../../../plugin/system.ts'
@@ -103,7 +103,7 @@ export class SdkRecords {
     if (type === 'always' && mustHit) log.evaluate(message)
     if (type === 'always' ? !condition : type === 'reachability' && !mustHit) {
       const details = formatDetails(record.details)
-      log.fail({ node, message, ...defined({ details }), isFromSdk: true })
+      log.fail({ node, message, ...omitUndefined({ details }), isFromSdk: true })
     } else if (type === 'reachability' || (type === 'sometimes' && condition)) log.reach(message)
   }
 }

@@ -1,6 +1,6 @@
 /** The assertions of simulated nodes. All nodes share one process and one true clock, so invariants can span them. */
 import { isDeepStrictEqual } from 'node:util'
-import { defined } from '../../../../results/defined.ts'
+import { omitUndefined } from '../../../../results/defined.ts'
 import { UsageError } from '../../../base/errors.ts'
 import type { Assertions, Invariants } from '../../../plugin/assertions.ts'
 import { type AssertionSink, createAssertions, formatDetails, toJson } from '../node/assertions.ts'
@@ -37,7 +37,7 @@ export class SimulatedAssertions {
       evaluate: (message) => log.evaluate(message),
       reach: (message) => log.reach(message),
       fail: (message, details) =>
-        log.fail({ node, message, ...defined({ details: formatDetails(details) }) }),
+        log.fail({ node, message, ...omitUndefined({ details: formatDetails(details) }) }),
     }
     const own: Memory = disks.get(`${node}/${disk}`) ?? new Map()
     disks.set(`${node}/${disk}`, own)
@@ -59,7 +59,7 @@ export class SimulatedAssertions {
     }
     const fail = (message: string, key: Key, value: unknown, earlier: Claim): void => {
       const { atMs, untilMs, ...rest } = earlier
-      const times = defined({ atS: toSeconds(atMs), untilS: untilMs && toSeconds(untilMs) })
+      const times = omitUndefined({ atS: toSeconds(atMs), untilS: untilMs && toSeconds(untilMs) })
       sink.fail(message, { key, value, earlier: { ...rest, ...times } })
     }
     return {

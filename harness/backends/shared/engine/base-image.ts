@@ -18,9 +18,9 @@ import {
   renderSources,
   translateSources,
 } from './apt-sources.ts'
-import { nameBaseImage } from './dockerfile.ts'
+import { baseImageName } from './dockerfile.ts'
 import { callEngine, type Engine } from './engine.ts'
-import { findDebianImage, nameDebianImage } from './pins.ts'
+import { debianImageName, findDebianImage } from './pins.ts'
 import { findArchitecture, requireNativeImage } from './processor.ts'
 import { awaitProgressStream, pullImage } from './pull.ts'
 
@@ -31,7 +31,7 @@ export const ensureBaseImage = async (
   progress: (line: string) => void,
   signal: AbortSignal,
 ): Promise<string> => {
-  const name = nameBaseImage(release)
+  const name = baseImageName(release)
   const known = await findImageId(engine, name)
   if (known !== undefined) {
     await requireNativeImage(engine, name)
@@ -65,7 +65,7 @@ const findSources = async (release: DebianRelease, failure: string): Promise<rea
       steps.length === 0 ? '' : `; or ${steps.join(', ')}, and schism makes it from Debian packages`
     throw new EnvironmentError(
       `no base image: ${failure}. Let the engine reach a registry or a mirror of one; ` +
-        `or "docker load" ${nameDebianImage(release)} and tag it as ${nameBaseImage(release)}${own}`,
+        `or "docker load" ${debianImageName(release)} and tag it as ${baseImageName(release)}${own}`,
     )
   }
   if (process.platform !== 'linux') refuse()

@@ -2,7 +2,7 @@
 
 import { printableLine } from '../../../../results/report/text.ts'
 import { EnvironmentError, messageOf } from '../../../base/errors.ts'
-import { cleanText } from '../../../base/foreign-text.ts'
+import { sanitizeText } from '../../../base/foreign-text.ts'
 import { findImageId } from './base-image.ts'
 import { findBuildError } from './build-log.ts'
 import type { Engine } from './engine.ts'
@@ -61,7 +61,7 @@ export const buildImage = async (
       .at(-1)
     const parts = [step || 'sending its files', printed].filter(Boolean)
     options.progress?.(
-      `image ${name}: ${parts.map((part) => printableLine(cleanText(part!), 70)).join(': ')}`,
+      `image ${name}: ${parts.map((part) => printableLine(sanitizeText(part!), 70)).join(': ')}`,
     )
   }
   const timer = setInterval(printStep, PROGRESS_MS)

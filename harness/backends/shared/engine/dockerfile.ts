@@ -7,8 +7,8 @@ import type { DebianRelease, Image } from '../../../plugin/container.ts'
 import { defaultRelease } from './apt-sources.ts'
 
 /** The name of the base image of a Debian release. */
-export const nameBaseImage = (release: DebianRelease): string => `schism/base:${release}`
-export const baseImage = nameBaseImage(defaultRelease)
+export const baseImageName = (release: DebianRelease): string => `schism/base:${release}`
+export const baseImage = baseImageName(defaultRelease)
 
 /** The Debian packages of the agent's image. iptables is needed for NFQUEUE on kernels that lack nft's queue statement. */
 export const agentPackages = [
@@ -44,7 +44,7 @@ export const renderDockerfile = ({
     `apt-get install -y -qq --no-install-recommends ${packages.toSorted().join(' ')}`,
     'rm -rf /var/lib/apt/lists/* /var/cache/apt/*',
   ].join(' && ')
-  return `FROM ${nameBaseImage(release)}\nRUN ${install}\n`
+  return `FROM ${baseImageName(release)}\nRUN ${install}\n`
 }
 
 /** Names an image `schism/<name>:<12 hex digits>`. The digits are a hash of its Dockerfile and its base image. */

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module'
 import type Docker from 'dockerode'
 import { EnvironmentError, messageOf, UsageError } from '../../../base/errors.ts'
 import { describeControllerHost, listCandidates } from './connection/choose.ts'
-import { type Endpoint, NoEngine } from './connection/endpoint.ts'
+import { type Endpoint, NoEngineError } from './connection/endpoint.ts'
 import { ConnectionPool } from './connection/pool.ts'
 
 export type Engine = Docker
@@ -38,7 +38,7 @@ const findPool = (other?: Endpoint): ConnectionPool => {
 }
 
 /**
- * Creates an engine client. It finds the engine and connects on first use; calls reject with NoEngine if that fails.
+ * Creates an engine client. It finds the engine and connects on first use; calls reject with NoEngineError if that fails.
  * @param other defaults to the engine that `docker` would use, or else the first one that answers on a well-known socket
  */
 export const openEngine = (other?: Endpoint): Engine => {
@@ -132,7 +132,7 @@ export const describeEngineError = (error: unknown): string => {
 
 /** Explains a connection failure. Returns undefined if the engine was reached and returned the error itself. */
 const whyUnreachable = (error: unknown): string | undefined => {
-  if (error instanceof NoEngine) return error.message
+  if (error instanceof NoEngineError) return error.message
   const { code } = toEngineFailure(error)
   if (code === 'ECONNRESET' || code === 'EPIPE')
     return `the Docker engine at ${engineAddress()} broke the connection off`

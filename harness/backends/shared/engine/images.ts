@@ -8,7 +8,7 @@ import {
   installNpmPackages,
   listPinnedPackages,
   NOT_PINNED,
-  nameNpmPackages,
+  npmLockName,
 } from '../../../base/npm.ts'
 import type { Image, ImageBuild, ImageSource } from '../../../plugin/container.ts'
 import type { Member } from '../../../plugin/members.ts'
@@ -198,7 +198,7 @@ const ensureWithModules = async (
 ): Promise<PreparedImage> => {
   const { progress, signal } = request
   const base = await ensureDownloaded(engine, 'node', image, request)
-  const Dockerfile = `FROM ${base.name}\n# ${nameNpmPackages(modules)}\nCOPY node_modules /opt/node_modules\n`
+  const Dockerfile = `FROM ${base.name}\n# ${npmLockName(modules)}\nCOPY node_modules /opt/node_modules\n`
   const name = computeImageTag(label, Dockerfile, base.id)
   const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }

@@ -8,7 +8,7 @@ export interface Pins {
   readonly images: Readonly<Record<string, string>>
   /** `NAME@VERSION` → `sha512-…`, as in a lock file of npm. */
   readonly npm: Readonly<Record<string, string>>
-  /** Maps a set of packages (see `nameCondaRequest`) to the files to install, in order and with dependencies. */
+  /** Maps a set of packages (see `condaLockKey`) to the files to install, in order and with dependencies. */
   readonly condaRequests: Readonly<Record<string, string>>
   /** `PLATFORM/FILE` → its SHA-256. */
   readonly condaFiles: Readonly<Record<string, string>>
@@ -19,16 +19,16 @@ export const PINS_FILE = join(import.meta.dirname, '../../../../downloads.lock.j
 export const readPins = (): Pins => JSON.parse(readFileSync(PINS_FILE, 'utf8'))
 
 /** The name of Debian's published image. It has no registry prefix, so the engine uses its configured registry. */
-export const nameDebianImage = (release: DebianRelease): string => `debian:${release}-slim`
+export const debianImageName = (release: DebianRelease): string => `debian:${release}-slim`
 
 /** The base image to pull: by its digest, if it has a pin. */
 export const findDebianImage = (release: DebianRelease, pins = readPins()): string => {
-  const name = nameDebianImage(release)
+  const name = debianImageName(release)
   return name in pins.images ? `debian@${pins.images[name]}` : name
 }
 
 /** Builds the lock file's key for a set of conda packages. @param platform conda's platform name, such as `linux-64` */
-export const nameCondaRequest = (packages: readonly string[], platform: string): string =>
+export const condaLockKey = (packages: readonly string[], platform: string): string =>
   `${platform} ${packages.toSorted().join(' ')}`
 
 /** Looks up the pinned files of conda packages. @returns `PLATFORM/FILE#SHA256` for each, or undefined if there is no pin */
@@ -37,6 +37,6 @@ export const findCondaFiles = (
   platform: string,
   pins = readPins(),
 ): readonly string[] | undefined =>
-  pins.condaRequests[nameCondaRequest(packages, platform)]
+  pins.condaRequests[condaLockKey(packages, platform)]
     ?.split(' ')
     .map((file) => `${file}#${pins.condaFiles[file]}`)

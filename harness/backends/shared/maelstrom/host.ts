@@ -1,6 +1,6 @@
 /** Where the nodes of a user's program run: as plain processes in real time (`real-time.ts`), or on virtual time. */
 import type { Clock } from '../../../base/clock.ts'
-import type { ContactMonitor } from '../../cluster.ts'
+import type { ConnectionMonitor } from '../../cluster.ts'
 
 export interface ProgramExit {
   readonly code: number | null
@@ -43,7 +43,7 @@ export interface ProgramHost {
   /** Describes the host in reports. */
   readonly facts: Readonly<Record<string, string>>
   /** Absent if the host can run every program. */
-  readonly contact?: ContactMonitor
+  readonly contact?: ConnectionMonitor
   /** Names what a program lacks on this host. It follows the message about a node that may have failed for that reason. */
   readonly sandboxHint?: string
   /** The listener gets a new seed if the run branches. */

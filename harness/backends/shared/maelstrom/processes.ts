@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
-import { defined } from '../../../../results/defined.ts'
+import { omitUndefined } from '../../../../results/defined.ts'
 import { milliseconds, sleep } from '../../../base/clock.ts'
 import { EnvironmentError, NotReady } from '../../../base/errors.ts'
 import { hasSignals } from '../../../base/platform.ts'
@@ -14,7 +14,7 @@ import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
 import type { NodeConnection } from '../../../plugin/capabilities/messages.ts'
 import type { Processes } from '../../../plugin/capabilities/processes.ts'
 import type { Body } from '../../../plugin/program.ts'
-import type { ClusterRequest, NodeWatch, RunningCluster } from '../../cluster.ts'
+import type { ClusterRequest, ExitSubscription, RunningCluster } from '../../cluster.ts'
 import { AssertionLog } from '../assertions/log.ts'
 import { addSdkFile, loadSdkFile } from '../assertions/sdk-records.ts'
 import { createSimLinks, createSimTraffic } from '../simulated/capabilities.ts'
@@ -125,7 +125,7 @@ class ProcessCluster {
         .members(request.nodes)
         .map((member) => ({ ...member, address: member.name, endpoint: refuse })),
       facts,
-      ...defined({ contact }),
+      ...omitUndefined({ contact }),
       network: createSimLinks(router.network, this.nodes),
       traffic: createSimTraffic(router.network),
       processes: this.describeProcesses(),
@@ -181,7 +181,7 @@ class ProcessCluster {
     if (this.unready.size > 0) throw new NotReady([...this.unready.values()].join('; '))
   }
 
-  private watchNodes(observe: (observation: Observation) => void): NodeWatch {
+  private watchNodes(observe: (observation: Observation) => void): ExitSubscription {
     this.observe = observe
     // Measure delivery delays only from now on, because the host is busy while the nodes start.
     this.router.lateness.start()

@@ -3,13 +3,13 @@
  * driven by the host's clock. As in Maelstrom, client messages have no latency, and no fault affects the services.
  */
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
-import { defined } from '../../../../results/defined.ts'
+import { omitUndefined } from '../../../../results/defined.ts'
 import { isClient } from '../../../../results/report/message-lines.ts'
 import { milliseconds } from '../../../base/clock.ts'
 import type { Message } from '../../../plugin/program.ts'
 import type { Random } from '../../../plugin/random.ts'
 import { MessageLog } from '../message-log.ts'
-import { MessageWatch } from '../message-watch.ts'
+import { MessageEventSource } from '../message-watch.ts'
 import { SimClients } from '../simulated/clients.ts'
 import { SimNetwork } from '../simulated/network.ts'
 import type { ProgramHost } from './host.ts'
@@ -33,7 +33,7 @@ export class Router {
   readonly directClients: SimClients
   readonly log: MessageLog
   readonly lateness: LatenessMeter
-  readonly watch: MessageWatch
+  readonly watch: MessageEventSource
   readonly links = new LinkCounter()
   private readonly timers: Timers
   private readonly services: ReadonlyMap<string, Service>
@@ -81,7 +81,7 @@ export class Router {
       deliver: (message, sentAt) => this.deliver(message, sentAt),
     })
     const scheduler = { after: clock.after.bind(clock), notifyPromiseSettled: () => {} }
-    this.watch = new MessageWatch(
+    this.watch = new MessageEventSource(
       [...nodes.keys()],
       { ...scheduler, now: () => clock.now() },
       false,
@@ -136,7 +136,7 @@ export class Router {
       ...this.sent,
       refusals: { ...this.refusals },
       late,
-      ...defined({ loadPerCore: this.host.readLoad?.(), staleRead: this.staleRead }),
+      ...omitUndefined({ loadPerCore: this.host.readLoad?.(), staleRead: this.staleRead }),
     }
   }
 

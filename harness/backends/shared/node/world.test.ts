@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { wallTime } from '../../../base/clock.ts'
 import { DefiniteError } from '../../../base/errors.ts'
 import type { Program, StartProgram, World } from '../../../plugin/program.ts'
-import { onLoopback } from '../../../testing/loopback.ts'
+import { createLoopbackContext } from '../../../testing/loopback.ts'
 import { createTcpMessages } from './messages.ts'
 import { bundleProgram, programContainerSpec } from './spec.ts'
 import { NodeProcess } from './world.ts'
@@ -46,7 +46,8 @@ const start = (ports: readonly number[], self: number, handle: Handle): NodeProc
   return node
 }
 
-const open = (port: number) => createTcpMessages(onLoopback(port).cluster.nodes).open('n1')
+const open = (port: number) =>
+  createTcpMessages(createLoopbackContext(port).cluster.nodes).open('n1')
 
 /** Replies with the request's own fields. */
 const echo: Handle =

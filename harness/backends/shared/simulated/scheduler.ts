@@ -17,7 +17,7 @@ interface ScheduledEvent extends QueueEntry {
 }
 
 /** A process outside schism that shares the scheduler's clock. */
-export interface Companion {
+export interface ClockedProcess {
   /**
    * Runs until the time `ns`, or stops earlier after scheduling events.
    * @returns undefined if it has nothing to do before that time
@@ -49,7 +49,7 @@ export class Scheduler implements Clock {
   /** How many events have happened. */
   steps = 0
   /** Gets to run before time advances. */
-  companion: Companion | undefined
+  companion: ClockedProcess | undefined
 
   /**
    * @param timeLimitNs how much virtual time one call of `run` may take

@@ -10,7 +10,7 @@ export const catalog = await loadCatalog(undefined, ['checkers', 'models', 'syst
 export const NAME = 'it holds'
 
 /** The application below answers in place of the test's own functions. */
-export const unused = (): never => assert.fail('no client runs')
+export const failIfCalled = (): never => assert.fail('no client runs')
 
 export interface Application {
   /** Answers a call of `put` or `get`. The input is a number that only retries share. */
@@ -28,7 +28,7 @@ export const run = (
     workload: defineTest({
       compose: 'compose.yaml',
       settle: 5,
-      actions: Object.fromEntries(actions.map((name) => [name, unused])),
+      actions: Object.fromEntries(actions.map((name) => [name, failIfCalled])),
       invariants: { [NAME]: invariant },
     }),
     promise: 'invariants' as never,

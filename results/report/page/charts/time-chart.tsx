@@ -6,7 +6,7 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
 import { onResizeOrThemeChange } from '../canvas.ts'
-import { moveByKey } from '../keys.ts'
+import { handleNavigationKey } from '../keys.ts'
 import type { View, Window } from '../view-state.ts'
 import './time-chart.css'
 
@@ -48,7 +48,7 @@ export const TimeChart = (props: TimeChartProps) => {
         ref={place}
         role="application"
         aria-label={`${title}: ${says} Arrow keys move, plus and minus zoom, 0 shows all.`}
-        onKeyDown={(event) => moveByKey(event, view)}
+        onKeyDown={(event) => handleNavigationKey(event, view)}
       />
     </figure>
   )

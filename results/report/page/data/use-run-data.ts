@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Operations } from '../../operations/operations.ts'
 import type { PageData } from '../../page-data.ts'
 import { formatCount } from '../../text.ts'
-import type { Loading, RunData } from '../run-data.ts'
+import type { LoadState, RunData } from '../run-data.ts'
 import type { WorkerMessage, WorkerRequest } from '../worker.ts'
 import { readAttachmentBlocks } from './attachments.ts'
 
@@ -35,7 +35,7 @@ export const useRunData = (page: PageData): RunData => {
 const startWorker = (expected: number, hear: (history: History) => void): Worker => {
   const code = document.getElementById('worker')!.textContent
   const worker = new Worker(URL.createObjectURL(new Blob([code], { type: 'text/javascript' })))
-  const damaged = (read: number, why: string): Loading => ({
+  const damaged = (read: number, why: string): LoadState => ({
     state: 'damaged',
     missing: `${formatCount(expected - read)} of ${formatCount(expected)} operations cannot be read: ${why}`,
   })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { htmlReport } from '../../html.ts'
-import { cutMessageLog } from '../../message-pieces.ts'
+import { chunkMessageLog } from '../../message-pieces.ts'
 import { setUpReportBrowser } from '../../testing/browser.ts'
 import { recordedRun } from '../../testing/recorded-runs.ts'
 
@@ -12,7 +12,7 @@ test('the diagram of 100,000 messages begins at the proof, and can be searched a
     if (nth === 90_000) return `${at} r1 -x r3 (partition) vote {"for":"<b>me</b>"}\n`
     return `${at} r1 -> r2 (1.0 ms) ${nth % 2 === 0 ? `copy {"n":${nth}}` : 'heartbeat {}'}\n`
   })
-  const messages = cutMessageLog(Buffer.from(lines.join('')))
+  const messages = chunkMessageLog(Buffer.from(lines.join('')))
   expect(messages.length).toBeGreaterThan(3)
   const html = await htmlReport({ ...(await recordedRun('redis-sentinel-set')), messages })
   const { page, complaints } = await open(html)

@@ -8,14 +8,14 @@ import { setChecker } from '../../../../checkers/data-types/set/index.ts'
 import { createHistoryBuilders } from '../../../../checkers/testing/transactions.ts'
 import { createListAppendChecker } from '../../../../checkers/transactions/list-append.ts'
 import { makeVerdictRecord } from '../../../../harness/judge/record.ts'
-import { conclude, concludeWith } from '../../../outcome.ts'
+import { conclusionFromReason, deriveConclusion } from '../../../outcome.ts'
 import { htmlReport } from '../../html.ts'
 import { logExcerpt } from '../../log-excerpt.ts'
 import type { PageInput } from '../../page-data.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
 import { setUpReportBrowser, waitUntilDrawn } from '../../testing/browser.ts'
 import { pollOptions } from '../../testing/chromium.ts'
-import { type Recorded, recordedRun } from '../../testing/recorded-runs.ts'
+import { type RecordedRunName, recordedRun } from '../../testing/recorded-runs.ts'
 
 const opened = setUpReportBrowser()
 let page: Page
@@ -29,7 +29,7 @@ const open = async (input: PageInput): Promise<void> => {
   await waitUntilDrawn(page, input.history)
 }
 
-const openRecorded = async (name: Recorded): Promise<void> => open(await recordedRun(name))
+const openRecorded = async (name: RecordedRunName): Promise<void> => open(await recordedRun(name))
 
 const texts = (selector: string): Promise<string[]> => page.locator(selector).allInnerTexts()
 const count = (selector: string): Promise<number> => page.locator(selector).count()
@@ -304,7 +304,7 @@ describe('a run without a verdict', () => {
   const order = (): Promise<string[]> => texts('#verdict h2')
 
   test('shows the reason and then advice if the result is unknown', async () => {
-    const late = concludeWith('out-of-time', 'out of time: the limit is 60 s')
+    const late = conclusionFromReason('out-of-time', 'out of time: the limit is 60 s')
     await open({ run, history, verdict: { ...verdict, valid: 'unknown', ...late } })
     expect(await page.textContent('.badge')).toBe('UNKNOWN')
     expect(await order()).toEqual(['Why there is no verdict', 'What to do'])
@@ -317,7 +317,11 @@ describe('a run without a verdict', () => {
     await open({
       run,
       history,
-      verdict: { ...verdict, valid: 'unknown', ...concludeWith('fault-without-effect', reason) },
+      verdict: {
+        ...verdict,
+        valid: 'unknown',
+        ...conclusionFromReason('fault-without-effect', reason),
+      },
     })
     expect(await page.textContent('.badge')).toBe('PROVES NOTHING')
     expect(await order()).toEqual(['What to do'])
@@ -337,7 +341,7 @@ describe('a run without a verdict', () => {
       logs,
       verdict: {
         ...verdict,
-        ...conclude(problems.map((message) => ({ code: 'not-ready', message }))),
+        ...deriveConclusion(problems.map((message) => ({ code: 'not-ready', message }))),
       },
     })
     expect(await page.textContent('.badge')).toBe('INFRASTRUCTURE FAILURE')

@@ -1,7 +1,7 @@
 /** Draws a node's row: its periods as leader, the faults that targeted it, and its clock offset. */
 import { formatDuration } from '../../text.ts'
 import { GUTTER, NODE_ROW, timeToX } from './geometry.ts'
-import { type DrawingContext, fitText, writeOutlined } from './pen.ts'
+import { type DrawingContext, drawOutlinedText, fitText } from './pen.ts'
 import type { NodeRow } from './scene.ts'
 
 export const drawNode = (
@@ -24,7 +24,7 @@ export const drawNode = (
     drawFlag(canvas, x, bar)
     const start = Math.max(GUTTER, x) + 5
     const text = fitText(pen, 'leads', Math.min(end, geometry.width) - start - 4)
-    writeOutlined(pen, text, start + 3, bar - 6)
+    drawOutlinedText(pen, text, start + 3, bar - 6)
   }
   drawClock(pen, clock, top)
 }
@@ -63,7 +63,7 @@ const drawClock = (pen: DrawingContext, clock: NodeRow['clock'], top: number): v
     if (start < textEnd) return
     const text = describeOffset(ms)
     textEnd = start + canvas.measureText(text).width + 60
-    writeOutlined(pen, text, start, top + 10)
+    drawOutlinedText(pen, text, start, top + 10)
   })
 }
 

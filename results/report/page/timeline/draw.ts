@@ -8,12 +8,12 @@ import { FAULT_LINE, FAULTS_TOP, GUTTER, NODE_ROW, rowTop, timeToX } from './geo
 import {
   type DrawingContext,
   drawClipped,
+  drawOutlinedText,
   drawVerticalLines,
   fitText,
   NAMES_FONT,
   SMALL_FONT,
   visibleRows,
-  writeOutlined,
 } from './pen.ts'
 
 const TICK_ROOM = 110
@@ -180,6 +180,6 @@ const drawNames = (pen: DrawingContext): void => {
   scene.timeline.phases.forEach(({ phase }, at) => {
     const room = (starts[at + 1] ?? Number.POSITIVE_INFINITY) - starts[at]!
     if (canvas.measureText(phase).width < room)
-      writeOutlined(pen, phase, starts[at]!, geometry.height - 8)
+      drawOutlinedText(pen, phase, starts[at]!, geometry.height - 8)
   })
 }

@@ -17,7 +17,7 @@ import {
 import { findItemAt, type Hit } from './hit.ts'
 import type { Scene } from './scene.ts'
 
-export interface PictureHost {
+export interface TimelineCanvasHost {
   /** The scroll container. Its child `spacer` has the height of all lanes. */
   readonly frame: HTMLElement
   readonly spacer: HTMLElement
@@ -39,7 +39,7 @@ export class TimelineCanvas {
   private selected = NONE
   private drag: { readonly x: number; readonly window: Window; hasMoved: boolean } | undefined
 
-  constructor(private readonly host: PictureHost) {
+  constructor(private readonly host: TimelineCanvasHost) {
     const { canvas, frame, view } = host
     this.canvas = canvas.getContext('2d', { alpha: false })!
     this.leave = [

@@ -8,7 +8,7 @@ import { NONE, type Operations } from '../../operations/operations.ts'
 import type { FaultView } from '../../run-events.ts'
 import { formatCount, formatSeconds } from '../../text.ts'
 import { Legend, OutcomeIcon } from '../elements.tsx'
-import { moveByKey } from '../keys.ts'
+import { handleNavigationKey } from '../keys.ts'
 import type { PanelProps, RunData } from '../run-data.ts'
 import { type Filter, useView, type View } from '../view-state.ts'
 import { describeHit, describeOperation } from './describe.ts'
@@ -244,7 +244,7 @@ const Canvas = ({ scene, view, selected, onStep, onViolation, onPick }: CanvasPr
           `Timeline of ${formatCount(operations.length)} operations of ${formatCount(rows.length)} threads` +
           `${duration}, with ${formatCount(timeline.faults.length)} faults. ${KEYS}`
         }
-        onKeyDown={(event) => moveByKey(event, view, keys)}
+        onKeyDown={(event) => handleNavigationKey(event, view, keys)}
       >
         <canvas ref={canvas} />
         <div ref={spacer} class="timeline-spacer" />

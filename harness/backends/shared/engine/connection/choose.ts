@@ -7,12 +7,12 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { messageOf } from '../../../../base/errors.ts'
-import { suggestion } from '../../../../base/suggestion.ts'
+import { formatDidYouMean } from '../../../../base/suggestion.ts'
 import {
   DEFAULT_PIPE,
   DEFAULT_SOCKET,
   type Endpoint,
-  NoEngine,
+  NoEngineError,
   parseAddress,
   type TlsSettings,
 } from './endpoint.ts'
@@ -62,7 +62,7 @@ const findHome = (): string => {
 
 export type EngineCandidates = readonly [Endpoint, ...Endpoint[]]
 
-/** The engine that the user has configured, or else the well-known sockets in order. @throws NoEngine for an invalid setting */
+/** The engine that the user has configured, or else the well-known sockets in order. @throws NoEngineError for an invalid setting */
 export const listCandidates = (machine: ControllerHost): EngineCandidates => {
   const { env } = machine
   if (env.DOCKER_HOST) return [parseEndpoint(env.DOCKER_HOST, 'DOCKER_HOST', machine)]
@@ -84,7 +84,7 @@ export const listCandidates = (machine: ControllerHost): EngineCandidates => {
   ]
 }
 
-/** Parses an address, with TLS settings from the environment variables. @throws NoEngine */
+/** Parses an address, with TLS settings from the environment variables. @throws NoEngineError */
 export const parseEndpoint = (address: string, source: string, machine: ControllerHost): Endpoint =>
   parseAddress(address, { source, readTls: () => readTlsOfVariables(machine) })
 
@@ -139,7 +139,9 @@ const readContext = (name: string, machine: ControllerHost): Endpoint => {
     const setting = machine.env.DOCKER_CONTEXT
       ? 'DOCKER_CONTEXT'
       : join(configFolder(machine), 'config.json')
-    throw new NoEngine(`${setting}: unknown Docker context '${name}'${suggestion(name, known)}`)
+    throw new NoEngineError(
+      `${setting}: unknown Docker context '${name}'${formatDidYouMean(name, known)}`,
+    )
   }
   const readTls = (): TlsSettings | undefined => {
     const tls = readTlsFiles(join(store, 'tls', id, 'docker'), !SkipTLSVerify)
@@ -162,7 +164,7 @@ const readTlsOfVariables = (machine: ControllerHost): TlsSettings | undefined =>
   if (!verify && !DOCKER_TLS) return undefined
   const tls = readTlsFiles(DOCKER_CERT_PATH ?? service ?? configFolder(machine), verify)
   if (verify && tls.ca === undefined)
-    throw new NoEngine(
+    throw new NoEngineError(
       `DOCKER_TLS_VERIFY is set, but ${join(tls.folder, 'ca.pem')} does not exist: ` +
         'set DOCKER_CERT_PATH to the folder with ca.pem, cert.pem and key.pem',
     )
@@ -175,7 +177,7 @@ const readTlsFiles = (folder: string, verify: boolean): TlsSettings => {
       return readFileSync(join(folder, name), 'utf8')
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-      throw new NoEngine(`cannot read the TLS files of the Docker engine: ${messageOf(error)}`)
+      throw new NoEngineError(`cannot read the TLS files of the Docker engine: ${messageOf(error)}`)
     }
   }
   return { folder, verify, ca: read('ca.pem'), cert: read('cert.pem'), key: read('key.pem') }

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 import { describeEndpoint, UnexpectedResponse } from './advice.ts'
-import { type Endpoint, NoEngine, type TcpEndpoint } from './endpoint.ts'
+import { type Endpoint, NoEngineError, type TcpEndpoint } from './endpoint.ts'
 import { SshFailure, SshStream } from './ssh.ts'
 
 export interface Connection extends Duplex {
@@ -69,7 +69,7 @@ export const dial = (endpoint: Endpoint): Promise<Connection> => {
 
 const LOGIN_RETRIES = 4
 
-/** Connects and pings the engine. @throws NoEngine if the engine is unsuitable, or else the connection's error */
+/** Connects and pings the engine. @throws NoEngineError if the engine is unsuitable, or else the connection's error */
 export const dialAndPing = async (endpoint: Endpoint): Promise<Connection> => {
   for (let retries = 0; ; retries++)
     try {
@@ -100,12 +100,12 @@ const findObjection = (endpoint: Endpoint, head: string): Error | undefined => {
   const status = /^HTTP\/1\.\d (\d+)/.exec(head)?.[1]
   const api = /^api-version: *(\S+)/im.exec(head)?.[1]
   if (api !== undefined && api.localeCompare(OLDEST_API, 'en', { numeric: true }) < 0)
-    return new NoEngine(
+    return new NoEngineError(
       `the engine at ${describeEndpoint(endpoint)} has API version ${api}, but schism needs ${OLDEST_API}: ` +
         'upgrade to Docker 20.10, Podman 4, or later',
     )
   if (/^ostype: *windows/im.test(head))
-    return new NoEngine(
+    return new NoEngineError(
       `the engine at ${describeEndpoint(endpoint)} runs Windows containers, but schism needs Linux containers: ` +
         'choose "Switch to Linux containers" in the menu of Docker Desktop',
     )

@@ -41,7 +41,7 @@ export interface SshEndpoint extends Named {
 export type Endpoint = SocketEndpoint | TcpEndpoint | SshEndpoint
 
 /** No engine can be used: none is found, or the connection to it fails. The message says what to do. */
-export class NoEngine extends EnvironmentError {}
+export class NoEngineError extends EnvironmentError {}
 
 export const DEFAULT_SOCKET = 'unix:///var/run/docker.sock'
 export const DEFAULT_PIPE = 'npipe:////./pipe/docker_engine'
@@ -54,13 +54,13 @@ export interface AddressContext {
   readonly podman?: { readonly keyFile: string | undefined }
 }
 
-/** Parses an engine address such as `tcp://host:2376`. @throws NoEngine listing the valid address formats */
+/** Parses an engine address such as `tcp://host:2376`. @throws NoEngineError listing the valid address formats */
 export const parseAddress = (text: string, context: AddressContext = {}): Endpoint => {
   const [, scheme = 'tcp', rest = ''] = /^(?:(\w+):\/\/)?(.*)$/s.exec(text.trim())!
   const endpoint = parseRest(scheme, rest, context)
   if (endpoint !== undefined) return endpoint
   const shown = text.replace(/:(?!\/\/).*@/s, ':PASSWORD@')
-  throw new NoEngine(
+  throw new NoEngineError(
     `${context.source}: ${shown}: expected unix:///PATH, npipe:////./pipe/NAME, tcp://HOST:PORT or ssh://USER@HOST`,
   )
 }

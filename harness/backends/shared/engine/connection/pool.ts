@@ -11,7 +11,7 @@ import { inspect } from 'node:util'
 import { describeEndpoint, explainConnectionError, readErrorCode } from './advice.ts'
 import type { EngineCandidates } from './choose.ts'
 import { type Connection, dial, dialAndPing } from './dial.ts'
-import { type Endpoint, NoEngine } from './endpoint.ts'
+import { type Endpoint, NoEngineError } from './endpoint.ts'
 import { MAX_SILENCE_MS, Watchdog } from './watchdog.ts'
 
 /** Limits concurrent SSH logins. By default, sshd drops connections once 10 logins are pending, from all clients together. */
@@ -45,7 +45,7 @@ export class ConnectionPool extends Agent {
   private dialing = 0
   private readonly watchdog = new Watchdog(this)
   /** Set for a while after the engine has stopped responding, so that teardown requests fail at once instead of timing out. */
-  private silence: NoEngine | undefined
+  private silence: NoEngineError | undefined
 
   constructor(
     readonly listCandidates: () => EngineCandidates,
@@ -61,7 +61,7 @@ export class ConnectionPool extends Agent {
     return 'Pool'
   }
 
-  /** Finds the engine. Only success is cached, because the user may start the engine later. @throws NoEngine */
+  /** Finds the engine. Only success is cached, because the user may start the engine later. @throws NoEngineError */
   find(): Promise<Endpoint> {
     this.finding ??= this.tryCandidates().catch((error: unknown) => {
       this.finding = undefined
@@ -87,10 +87,10 @@ export class ConnectionPool extends Agent {
     throw this.describe(endpoint, error)
   }
 
-  private describe(endpoint: Endpoint, error: unknown): NoEngine {
-    return error instanceof NoEngine
+  private describe(endpoint: Endpoint, error: unknown): NoEngineError {
+    return error instanceof NoEngineError
       ? error
-      : new NoEngine(explainConnectionError(endpoint, error, this.platform))
+      : new NoEngineError(explainConnectionError(endpoint, error, this.platform))
   }
 
   private keep(connection: Connection): void {
@@ -108,8 +108,8 @@ export class ConnectionPool extends Agent {
     response.resume()
   }
 
-  giveUp(): NoEngine {
-    this.silence = new NoEngine(
+  giveUp(): NoEngineError {
+    this.silence = new NoEngineError(
       `the engine at ${describeEndpoint(this.endpoint!)} has not answered for ${MAX_SILENCE_MS / 1000} s; restart it`,
     )
     setTimeout(() => {
