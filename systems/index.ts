@@ -2,9 +2,7 @@
  * The entry point `schism/systems`. It exports the built-in systems and clients, so that users can combine them with their
  * own system. Each function imports its driver on demand, so a bundle contains only the drivers that it uses.
  */
-import type { Part, PartSettings, System } from '../harness/index.ts'
-import type { JobQueueSystem } from './workers/shared/job-queue.ts'
-import type { WorkerSystem } from './workers/shared/system.ts'
+import type { Part, PartSettings } from '../harness/index.ts'
 
 export {
   etcdClients,
@@ -16,15 +14,7 @@ export {
   s3Clients,
   stdioClients,
 } from './protocols/clients.ts'
-export type {
-  JobData,
-  JobQueue,
-  JobQueueAdapter,
-  JobQueueContext,
-  JobReference,
-} from './workers/shared/job-worker.ts'
-export type { RunningWorker, WorkerContext, WorkerProgram } from './workers/shared/program.ts'
-export type { JobQueueSystem, WorkerSystem }
+export * from './workers/shared/public.ts'
 
 /**
  * Consul, to run next to your own system (see `withParts`). Its servers are named `c1` and so on.
@@ -346,47 +336,3 @@ export const zookeeper = async (settings: PartSettings = {}): Promise<Part> => (
   ...settings,
   system: (await import('./zookeeper/index.ts')).default,
 })
-
-/**
- * Makes a system of a Node library, which runs in worker nodes beside its database (docs/guides/workers.md).
- * @throws UsageError without a package, or for an unknown database
- * @example
- * ```ts
- * import assert from 'node:assert'
- * import { workerSystem } from 'schism/systems'
- *
- * const system = await workerSystem({
- *   summary: 'ids from a Redis counter',
- *   packages: { ioredis: '6.2.0' },
- *   program: '/project/worker.ts',
- *   database: { name: 'redis' },
- *   options: {},
- *   claims: () => ({ id: { model: 'linearizable', says: 'INCR is atomic' } }),
- * })
- * assert.deepEqual(system.members(2).map(({ name }) => name), ['w1', 'w2', 'r1'])
- * ```
- */
-export const workerSystem = async (declared: WorkerSystem): Promise<System> =>
-  (await import('./workers/shared/system.ts')).defineWorkerSystem(declared)
-
-/**
- * Makes a system of a job queue library, for the workload `job-queue` (docs/guides/workers.md).
- * @throws UsageError without a package, or for an unknown database
- * @example
- * ```ts
- * import assert from 'node:assert'
- * import { jobQueueSystem } from 'schism/systems'
- *
- * const system = await jobQueueSystem({
- *   summary: 'my queue',
- *   packages: { pg: '8.23.1' },
- *   adapter: '/project/adapter.ts',
- *   database: { name: 'postgres' },
- *   modes: { plain: {}, serial: { concurrency: 1 } },
- *   claim: { model: 'at-least-once', says: 'every job runs' },
- * })
- * assert.deepEqual(Object.keys(system.clients), ['job-queue'])
- * ```
- */
-export const jobQueueSystem = async (declared: JobQueueSystem): Promise<System> =>
-  (await import('./workers/shared/job-queue.ts')).defineJobQueueSystem(declared)

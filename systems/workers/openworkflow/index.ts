@@ -1,12 +1,12 @@
 /** OpenWorkflow: durable workflows as a library. Workers lease whole runs from PostgreSQL for 30 s at a time. */
 import { join } from 'node:path'
-import { defineWorkerSystem } from '../shared/system.ts'
+import { defineAdaptedSystem } from '../shared/system.ts'
 
-export default await defineWorkerSystem({
+export default await defineAdaptedSystem('workflow', {
   summary: 'OpenWorkflow: durable workflows in workers, on PostgreSQL',
   packages: { openworkflow: '0.10.1', postgres: '3.4.9' },
   asOf: '2026-12-28',
-  program: join(import.meta.dirname, 'worker.ts'),
+  adapter: join(import.meta.dirname, 'adapter.ts'),
   database: { name: 'postgres' },
   options: {
     retries: {
@@ -17,10 +17,8 @@ export default await defineWorkerSystem({
       default: 'on',
     },
   },
-  claims: () => ({
-    workflow: {
-      model: 'exactly-once',
-      says: '"Completed steps are never repeated", "workflows are never stuck if a worker crashes" (documentation of OpenWorkflow)',
-    },
-  }),
+  claim: {
+    model: 'exactly-once',
+    says: '"Completed steps are never repeated", "workflows are never stuck if a worker crashes" (documentation of OpenWorkflow)',
+  },
 })

@@ -1,12 +1,12 @@
 /** The npm package `proper-lockfile`: a lock is a folder on a shared file system, and counts as stale if nobody touches it. */
 import { join } from 'node:path'
-import { defineWorkerSystem } from '../shared/system.ts'
+import { defineAdaptedSystem } from '../shared/system.ts'
 
-export default await defineWorkerSystem({
+export default await defineAdaptedSystem('lock', {
   summary: 'the npm package proper-lockfile in workers, on a shared folder',
   packages: { 'proper-lockfile': '4.1.2' },
   asOf: '2026-12-28',
-  program: join(import.meta.dirname, 'worker.ts'),
+  adapter: join(import.meta.dirname, 'adapter.ts'),
   options: {
     takeover: {
       type: 'choice',
@@ -15,10 +15,8 @@ export default await defineWorkerSystem({
       default: 'on',
     },
   },
-  claims: () => ({
-    lock: {
-      model: 'linearizable',
-      says: '"An inter-process and inter-machine lockfile utility"; its mkdir "works atomically" (README of proper-lockfile)',
-    },
-  }),
+  claim: {
+    model: 'linearizable',
+    says: '"An inter-process and inter-machine lockfile utility"; its mkdir "works atomically" (README of proper-lockfile)',
+  },
 })

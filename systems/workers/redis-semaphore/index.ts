@@ -1,13 +1,13 @@
 /** The npm package `redis-semaphore`: its mutex on one Redis server, and its Redlock mutex and semaphore on three. */
 import { join } from 'node:path'
 import { renewalOption } from '../shared/locks.ts'
-import { defineWorkerSystem } from '../shared/system.ts'
+import { defineAdaptedSystem } from '../shared/system.ts'
 
-export default await defineWorkerSystem({
+export default await defineAdaptedSystem('lock', {
   summary: 'the npm package redis-semaphore in workers, over three Redis servers',
   packages: { 'redis-semaphore': '5.8.0', ioredis: '6.2.0' },
   asOf: '2026-12-28',
-  program: join(import.meta.dirname, 'worker.ts'),
+  adapter: join(import.meta.dirname, 'adapter.ts'),
   database: { name: 'redis', nodes: 3 },
   options: {
     kind: {
@@ -19,10 +19,8 @@ export default await defineWorkerSystem({
     },
     renewal: renewalOption,
   },
-  claims: () => ({
-    lock: {
-      model: 'linearizable',
-      says: '"Mutex and Semaphore implementations based on Redis ready for distributed systems" (README of redis-semaphore)',
-    },
-  }),
+  claim: {
+    model: 'linearizable',
+    says: '"Mutex and Semaphore implementations based on Redis ready for distributed systems" (README of redis-semaphore)',
+  },
 })

@@ -1,7 +1,5 @@
 /** A worker that takes locks with `acquire`, or with `using`, which extends the lease and aborts a signal if that fails. */
-import type { LockCall } from '../../../harness/index.ts'
-import { connectToEachRedis, type HeldLock, serveLocks } from '../shared/locks.ts'
-import type { WorkerProgram } from '../shared/program.ts'
+import { connectToEachRedis, type HeldLock, type LockAdapter } from '../shared/locks.ts'
 
 interface Redlock {
   acquire(names: string[], ttlMs: number): Promise<HeldLock>
@@ -34,7 +32,7 @@ const enterUsing = (redlock: Redlock, name: string, ttlMs: number): Promise<Held
     left.catch(refused)
   })
 
-const program: WorkerProgram<LockCall> = async (context) => {
+const adapter: LockAdapter = async (context) => {
   const { default: Redlock, ExecutionError } = await context.load<Library>('redlock')
   const { clients, ready } = await connectToEachRedis(context)
   const redlock = new Redlock(clients, { retryCount: 0 })
@@ -42,14 +40,14 @@ const program: WorkerProgram<LockCall> = async (context) => {
     context.options.renewal === 'on'
       ? enterUsing(redlock, name, ttlMs)
       : redlock.acquire([name], ttlMs)
-  return serveLocks(context, {
+  return {
     ready,
     tryAcquire: (name, ttlMs) =>
       acquire(name, ttlMs).catch((error: unknown) => {
         if (error instanceof ExecutionError) return undefined
         throw error
       }),
-  })
+  }
 }
 
-export default program
+export default adapter

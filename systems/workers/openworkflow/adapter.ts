@@ -1,7 +1,6 @@
 /** A worker of OpenWorkflow. The workflow's ID is its idempotency key. */
-import type { StepResults, WorkflowCall, WorkflowOutcome } from '../../../harness/index.ts'
-import type { WorkerProgram } from '../shared/program.ts'
-import { createWorkflowBody, serveWorkflows, type WorkflowInput } from '../shared/workflows.ts'
+import type { StepResults, WorkflowOutcome } from '../../../harness/index.ts'
+import type { WorkflowAdapter, WorkflowInput } from '../shared/workflows.ts'
 
 interface Steps {
   run(config: object, run: () => Promise<number>): Promise<number>
@@ -38,7 +37,7 @@ type Sql = (text: TemplateStringsArray, ...values: unknown[]) => Promise<readonl
 /** 0 attempts means no limit. */
 const retryPolicy = { initialInterval: '100ms', maximumInterval: '1s', maximumAttempts: 0 }
 
-const program: WorkerProgram<WorkflowCall> = async (context) => {
+const adapter: WorkflowAdapter = async (context) => {
   // The driver leaves a rejection unhandled if a new connection breaks (porsager/postgres#1192). The crash would end the run.
   process.on('unhandledRejection', (error) => console.log(`ignored a rejection: ${String(error)}`))
   const { OpenWorkflow } = await context.load<Library>('openworkflow')
@@ -46,9 +45,8 @@ const program: WorkerProgram<WorkflowCall> = async (context) => {
   const { default: connect } = await context.load<{ default: (url: string) => Sql }>('postgres')
   const client = new OpenWorkflow({ backend: await BackendPostgres.connect(context.postgres()) })
   const spec = { name: 'stages', ...(context.options.retries === 'on' && { retryPolicy }) }
-  const runStages = createWorkflowBody(context)
   client.implementWorkflow(spec, ({ input, step }) =>
-    runStages(input, {
+    context.runStages(input, {
       asksBeforeEachStep: true,
       runSteps: (steps) =>
         Promise.all(steps.map(({ name, run }) => step.run({ name, retryPolicy }, run))),
@@ -69,12 +67,12 @@ const program: WorkerProgram<WorkflowCall> = async (context) => {
     if (row.status === 'completed') return { state: 'completed', output: row.output }
     return { state: 'failed', error: row.error?.message ?? row.status }
   }
-  return serveWorkflows(context, {
+  return {
     start: (idempotencyKey, input) => client.runWorkflow(spec, input, { idempotencyKey }),
     read,
     ready: () => read('ready'),
     stop: () => worker.stop(),
-  })
+  }
 }
 
-export default program
+export default adapter

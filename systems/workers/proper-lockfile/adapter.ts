@@ -1,8 +1,6 @@
 /** A worker that takes locks with proper-lockfile. The library always renews them. */
 import { join } from 'node:path'
-import type { LockCall } from '../../../harness/index.ts'
-import { serveLocks } from '../shared/locks.ts'
-import type { WorkerProgram } from '../shared/program.ts'
+import type { LockAdapter } from '../shared/locks.ts'
 
 interface Library {
   lock(file: string, options: object): Promise<() => Promise<void>>
@@ -11,11 +9,11 @@ interface Library {
 /** The longest delay that a timer accepts. */
 const NEVER_MS = 2 ** 31 - 1
 
-const program: WorkerProgram<LockCall> = async (context) => {
+const adapter: LockAdapter = async (context) => {
   const { default: lockfile } = await context.load<{ default: Library }>('proper-lockfile')
   // Without another listener, the library removes its locks and exits at SIGTERM, while clients still rely on them.
   process.on('SIGTERM', () => {})
-  return serveLocks(context, {
+  return {
     async tryAcquire(name, ttlMs) {
       const stale = context.options.takeover === 'on' ? ttlMs : NEVER_MS
       let isCompromised = false
@@ -35,7 +33,7 @@ const program: WorkerProgram<LockCall> = async (context) => {
         throw error
       }
     },
-  })
+  }
 }
 
-export default program
+export default adapter

@@ -1,7 +1,5 @@
 /** A worker that takes locks with redis-semaphore, and watches `isAcquired` as the README shows. */
-import type { LockCall } from '../../../harness/index.ts'
-import { connectToEachRedis, serveLocks } from '../shared/locks.ts'
-import type { WorkerProgram } from '../shared/program.ts'
+import { connectToEachRedis, type LockAdapter } from '../shared/locks.ts'
 
 interface Lock {
   readonly isAcquired: boolean
@@ -14,7 +12,7 @@ interface Library {
   RedlockSemaphore: new (clients: unknown[], name: string, limit: number, options: object) => Lock
 }
 
-const program: WorkerProgram<LockCall> = async (context) => {
+const adapter: LockAdapter = async (context) => {
   const { Mutex, RedlockMutex, RedlockSemaphore } = await context.load<Library>('redis-semaphore')
   const { clients, ready } = await connectToEachRedis(context)
   const { kind, renewal } = context.options
@@ -24,7 +22,7 @@ const program: WorkerProgram<LockCall> = async (context) => {
       ? new RedlockMutex(clients, name, options)
       : new RedlockSemaphore(clients, name, 1, options)
   }
-  return serveLocks(context, {
+  return {
     ready,
     async tryAcquire(name, lockTimeout) {
       const lock = createLock(name, {
@@ -39,7 +37,7 @@ const program: WorkerProgram<LockCall> = async (context) => {
         release: () => lock.release(),
       }
     },
-  })
+  }
 }
 
-export default program
+export default adapter
