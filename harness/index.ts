@@ -60,7 +60,7 @@ export type * from './plugin/packages.ts'
 export type * from './plugin/program.ts'
 export type * from './plugin/protocol.ts'
 export type * from './plugin/random.ts'
-export * from './plugin/recording.ts'
+export type * from './plugin/recording.ts'
 export type * from './plugin/system.ts'
 export type * from './plugin/template.ts'
 export type * from './plugin/topology.ts'
@@ -90,6 +90,7 @@ export { programContainerSpec } from './backends/shared/node/spec.ts'
 export { bundle } from './base/bundle.ts'
 /** @internal */
 export { monotonicMs } from './base/clock.ts'
+export { maskIds } from './base/mask-ids.ts'
 /** @internal */
 export { compilePattern, findPatternProblem } from './base/patterns.ts'
 /** @internal */

@@ -24,7 +24,10 @@ export const splitIntoParts = <S, O>(history: History, model: Model<S, O>): read
   return splitByGroup(whole, group).map((part, at) => ({ ...part, key: keys[at] }))
 }
 
-/** Parses all operations of a history into a single `Part`, and also returns each operation's key number. @throws UnsupportedOperationError */
+/**
+ * Parses all operations of a history into a single `Part`, and also returns each operation's key number.
+ * @throws UnsupportedOperationError
+ */
 export const readOperations = <S, O>(history: History, model: Model<S, O>) => {
   const { type, partner, key } = history.columns
   const ops: O[] = []

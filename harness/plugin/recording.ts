@@ -122,10 +122,3 @@ export interface FaultPoint<P extends Json = Json> {
   /** Places of one family are much alike. The search tries the first of each family before the others. */
   readonly family?: string
 }
-
-/**
- * Replaces the numbers, IDs and random suffixes in a name by `#`, so that similar files or requests get the same name.
- * @example maskIds('wal/000012.log') // 'wal/#.log'
- */
-export const maskIds = (name: string): string =>
-  name.replaceAll(/[\da-f-]*\d[\da-f-]*/gi, '#').replaceAll(/(?<=tmp|temp)\w{6,}/gi, '#')

@@ -12,7 +12,10 @@ export interface Linearization {
   readonly ops: readonly number[]
 }
 
-/** Returns an error message, or undefined if the orders are linearizations of the history. O(operations). @throws UnsupportedOperationError */
+/**
+ * Returns an error message, or undefined if the orders are linearizations of the history. O(operations).
+ * @throws UnsupportedOperationError
+ */
 export const findOrderError = <S, O>(
   history: History,
   model: Model<S, O>,

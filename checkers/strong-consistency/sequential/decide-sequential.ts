@@ -84,7 +84,10 @@ const addSources = (blocks: RegisterBlocks, ops: ReadonlySet<number>): ReadonlyS
 const getPositions = ({ start }: RegisterColumns, ops: ReadonlySet<number>): number[] =>
   [...ops].sort((a, b) => a - b).map((op) => start[op]!)
 
-/** Decides whether a history is sequentially consistent, trying the cheapest method first. @throws LimitExceededError, UnsupportedOperationError */
+/**
+ * Decides whether a history is sequentially consistent, trying the cheapest method first.
+ * @throws LimitExceededError, UnsupportedOperationError
+ */
 export const decideSequential = <S, O>(
   history: History,
   model: Model<S, O>,

@@ -22,7 +22,10 @@ export interface EncodedInitialValues {
   readonly elements: ReadonlyMap<number, Int32Array>
 }
 
-/** Converts the user's initial values to integer codes. O(keys) @throws UnsupportedOperationError if a value is invalid for the data type */
+/**
+ * Converts the user's initial values to integer codes. O(keys)
+ * @throws UnsupportedOperationError if a value is invalid for the data type
+ */
 export const encodeInitialValues = (
   { keys, elements }: MicroOperations,
   type: DataType,

@@ -149,8 +149,8 @@ export const generateDegradeAndStopSchedule = (request: SameTargetScheduleReques
 }
 
 /**
- * Durations for `generateQuorumShiftSchedule` in the simulation, s: how long a minority is unavailable, and how near its return another node
- * stops.
+ * Durations for `generateQuorumShiftSchedule` in the simulation, s: how long a minority is unavailable, and how near its return
+ * another node stops.
  */
 const UNAVAILABLE_S = { from: 0.1, to: 2 }
 const AROUND_S = 0.3

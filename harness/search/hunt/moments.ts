@@ -4,8 +4,9 @@
  */
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
+import { maskIds } from '../../base/mask-ids.ts'
 import type { Random } from '../../plugin/random.ts'
-import { maskIds, type RecordedEvent, type Recording } from '../../plugin/recording.ts'
+import type { RecordedEvent, Recording } from '../../plugin/recording.ts'
 import { listReplicas } from '../../run/schedule/topology.ts'
 
 export interface RecordedEventPoint {
