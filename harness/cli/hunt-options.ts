@@ -38,6 +38,12 @@ export const huntOptions = {
   ...planOption,
   ...minimizeOptions,
   runs: runsOption,
+  'without-faults': {
+    type: 'text',
+    repeats: 'option',
+    summary: 'draw all faults but these, such as those that the system does not promise to survive',
+    group: 'search',
+  } as const,
   budget: {
     ...budgetOption,
     usually:
@@ -56,4 +62,5 @@ export const parseHuntRequest = (args: HuntArguments): HuntRequest => ({
   budgetMs: args.budget,
   shrinkMs: args.shrink,
   keep: args.keep,
+  withoutFaults: args['without-faults']?.flatMap((names) => names.split(',')),
 })

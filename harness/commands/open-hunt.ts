@@ -6,9 +6,9 @@ import { omitUndefined } from '../../results/defined.ts'
 import { isLimitOfBackend } from '../../results/outcome.ts'
 import { chooseBackend, findAlternative, planOnBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
-import type { Catalog } from '../base/catalog.ts'
+import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
-import { EnvironmentError } from '../base/errors.ts'
+import { EnvironmentError, UsageError } from '../base/errors.ts'
 import { withLocalExecutor } from '../executor/local.ts'
 import { resolveFileNames } from '../run/own-files.ts'
 import { resolveWorkloadName } from '../run/plan.ts'
@@ -50,6 +50,8 @@ export interface HuntRequest extends SystemRequest {
   readonly shrinkMs?: number | undefined
   /** Also save the minimized run to this findings folder. */
   readonly keep?: string | undefined
+  /** The faults that the hunt must not draw. */
+  readonly withoutFaults?: readonly string[] | undefined
 }
 
 /** Opens the hunt and passes it to `use`. @throws UsageError before any run starts */
@@ -152,10 +154,20 @@ const specifyHunt = async (
   remark: CommandContext['printLine'],
 ): Promise<Hunt> => {
   const { seed: _, backend: asked, workload, ...given } = request.parameters
-  const { planFile, options } = request
+  const { planFile, options, withoutFaults } = request
+  for (const name of withoutFaults ?? []) requirePlugIn('fault', found.catalog.faults, name)
+  if (withoutFaults && findScheduleSource(planFile, given) !== undefined)
+    throw new UsageError(
+      '--without-faults: found it together with faults or a plan, expected only one of them',
+    )
   const { faults, ...own } = found.parameters?.(given) ?? {}
   const hasSchedule = findScheduleSource(planFile, given) !== undefined
-  const parameters = { ...own, ...(!hasSchedule && faults && { faults }), ...given }
+  const parameters = {
+    ...own,
+    ...(!hasSchedule &&
+      faults && { faults: faults.filter((one) => !withoutFaults?.includes(toFaultName(one))) }),
+    ...given,
+  }
   const name = workload && resolveWorkloadName(workload, found.catalog)
   const specify = (backend: BackendName): Hunt => ({
     ...found.spec,
@@ -163,6 +175,7 @@ const specifyHunt = async (
     ...resolveFileNames(parameters, found.catalog),
     ...omitUndefined({
       planFile,
+      withoutFaults,
       workload: name,
       workloadFile: found.catalog.workloads.get(name ?? '')?.file,
     }),

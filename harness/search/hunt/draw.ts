@@ -48,6 +48,8 @@ export interface Hunt
   readonly planFile?: string
   /** The abilities that the backend offers to faults; absent: those of the simulation. */
   readonly abilities?: readonly string[]
+  /** The faults that the hunt must not draw. */
+  readonly withoutFaults?: readonly string[]
   /** Set if faults are to aim at a leader that the system does not report (`knowledge.ts`). */
   readonly infersLeader?: true
 }
@@ -82,7 +84,7 @@ const REAL_STORM_S = { from: 0.5, to: 6 }
  * keeps its data unless the user says that it survives a loss: many start a new cluster if they find an empty folder.
  */
 export const possibleFaults = (
-  { abilities: given, nodes, userSystem, faults: named = [] }: Hunt,
+  { abilities: given, nodes, userSystem, faults: named = [], withoutFaults = [] }: Hunt,
   system: System,
   catalog: Catalog,
 ): readonly string[] => {
@@ -92,7 +94,7 @@ export const possibleFaults = (
   const mayLoseData = userSystem === undefined || (system.spareDisks ?? 0) > 0
   return [...catalog.faults].flatMap(([name, { needs, harm, isOnlyIfNamed }]: [string, Fault]) => {
     const isUsual = !isOnlyIfNamed && (harm !== 'deletes-data' || mayLoseData)
-    const isWanted = isUsual || named.includes(name)
+    const isWanted = (isUsual || named.includes(name)) && !withoutFaults.includes(name)
     return isWanted && needs.every((need) => abilities.has(need)) && hasAll(system, needs)
       ? [name]
       : []
@@ -114,7 +116,7 @@ export const hasUserSchedule = ({
 
 /** Plans the run of a seed. @throws UsageError if the hunt is impossible */
 export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord => {
-  const { abilities: _, faults: __, infersLeader: ___, ...given } = hunt
+  const { abilities: _, faults: __, infersLeader: ___, withoutFaults: ____, ...given } = hunt
   const { faults, ...configuration } = drawConfiguration(hunt, seed, catalog)
   const { nodes, workload } = configuration
   const chance = random(seed).fork('hunt')

@@ -44,6 +44,18 @@ describe('a run of a hunt', () => {
     expect(await textOf(raft, 2)).not.toBe(first)
   })
 
+  test('has none of the faults that the user has left out', () => {
+    const { faults: _, ...open } = raft
+    const listFaults = (hunt: Hunt) =>
+      Array.from({ length: 40 }, (_, seed) => drawRun(hunt, seed, catalog).schedule.episodes)
+        .flat()
+        .map(({ fault }) => fault)
+    expect(listFaults(open)).toContain('lose-unsynced')
+    const others = listFaults({ ...open, withoutFaults: ['lose-unsynced'] })
+    expect(others).toContain('kill')
+    expect(others).not.toContain('lose-unsynced')
+  })
+
   test('is valid for the correct build, despite faults', async () => {
     for (let seed = 1; seed <= 5; seed++) {
       const trial = await simulateRun(drawRun(raft, seed, catalog), catalog)

@@ -60,7 +60,11 @@ export const withRaceRuns = (
   takeSeed: () => number,
   catalog: Catalog,
 ): RunChooser => {
-  if (!hunt.abilities?.includes('preemption') || hunt.faults?.includes(FAULT) === false)
+  if (
+    !hunt.abilities?.includes('preemption') ||
+    hunt.faults?.includes(FAULT) === false ||
+    hunt.withoutFaults?.includes(FAULT)
+  )
     return others
   const threaded = new Map<string, ExecutedCodeInfo['threaded'][number]>()
   const planned = new WeakSet<RunRecord>()
