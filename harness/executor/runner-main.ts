@@ -48,6 +48,20 @@ const progress: RunProgress = {
   stop: () => {},
 }
 
+/** Each run asks the engine to build a user's image again, which should be said only once. */
+const imageLines = new Set<string>()
+
+/** Without an observer, only the building of an image shows progress, because it can take minutes. */
+const imageProgress: RunProgress = {
+  ...progress,
+  printLine: (line) => {
+    if (!line.startsWith('image ') || imageLines.has(line)) return
+    imageLines.add(line)
+    void send({ line })
+  },
+  handleEvent: () => {},
+}
+
 /** Kills this process and its children. Otherwise an open socket or a tested program could keep the process alive. */
 const end = killOwnTree
 
@@ -69,7 +83,7 @@ process.on('message', (message: MessageToRunner) => {
       ...options,
       signal,
       onExecuted: () => void send({ isExecuted: true }),
-      ...(isObserved && { progress }),
+      progress: isObserved ? progress : imageProgress,
     })
     await send(hasAbortedRun() ? { result, isLast: true } : { result })
   })

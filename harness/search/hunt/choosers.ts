@@ -55,7 +55,8 @@ export const withSweep = (
   const sweep = new Sweep(hunt, catalog, state.nextSeed)
   const share =
     SHARES[isReplicated(hunt, catalog.systems.get(hunt.system)!) ? 'replicated' : 'application']
-  const aloneUntil = monotonicMs() + budgetMs * share.headStart
+  // The head start begins after the first run, which only records calls, and may wait minutes for its images.
+  let aloneUntil = Infinity
   /** How much more time the systematic runs have had than the random ones, since its head start. */
   let leadMs = 0
   let randomRuns = 0
@@ -72,6 +73,7 @@ export const withSweep = (
     isSystematic: (run) => sweep.owns(run),
     learn: (run, result) => {
       if (sweep.owns(run)) {
+        aloneUntil = Math.min(aloneUntil, monotonicMs() + budgetMs * share.headStart)
         if (!isAlone()) leadMs += result.tookMs
         return sweep.learn(run, result)
       }

@@ -126,7 +126,10 @@ export class Search {
     const result = await (isSystematic ? this.executeBranch(job) : executor.run(job, signal))
     const { verdict } = result
     if (verdict.outcome === 'interrupted' || hasReason(verdict, 'not-run')) return undefined
-    this.tally.add(verdict, name)
+    // The run without calls only records the background traffic, and has nothing to judge.
+    const isIdle =
+      isSystematic && run.schedule.calls?.length === 0 && run.schedule.episodes.length === 0
+    if (!isIdle || verdict.outcome !== 'unknown') this.tally.add(verdict, name)
     if (!isSystematic) this.fullRuns.add(verdict, name)
     for (const fault of Object.keys(result.activity?.faults ?? {})) this.effectiveFaults.add(fault)
     if (isSlow) printLine(`${name}: ${describeOutcome(result)}`)

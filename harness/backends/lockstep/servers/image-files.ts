@@ -6,7 +6,6 @@ import {
   lstatSync,
   lutimesSync,
   mkdirSync,
-  readFileSync,
   realpathSync,
   writeFileSync,
 } from 'node:fs'
@@ -52,12 +51,18 @@ export const prepareImagesOnce: typeof prepareImages = async (engine, request, m
   return known.get(key)!
 }
 
-/** Reads the settings of an image that affect its containers. Empty ones are dropped, because engines write them differently. */
-const readImageSettings = async (engine: Engine, { id, name }: PreparedImage): Promise<object> => {
-  const { Config } = await callEngine(`inspect ${name}`, () => engine.getImage(id).inspect())
+/** Reads an image's layers, and the settings that affect its containers. Empty ones are dropped, because engines write them differently. */
+const inspectImage = async (engine: Engine, { id, name }: PreparedImage) => {
+  const { Config, RootFS } = await callEngine(`inspect ${name}`, () =>
+    engine.getImage(id).inspect(),
+  )
   const names = ['Env', 'Entrypoint', 'Cmd', 'User', 'WorkingDir', 'Volumes', 'Healthcheck']
-  return Object.fromEntries(names.map((one) => [one, Object(Config)[one] || undefined]))
+  const settings = Object.fromEntries(names.map((one) => [one, Object(Config)[one] || undefined]))
+  return { layers: RootFS?.Layers ?? id, settings }
 }
+
+/** Each run asks again, and an image never changes. */
+const inspected = new Map<string, Awaited<ReturnType<typeof inspectImage>>>()
 
 /** @throws EnvironmentError */
 export const ensureImageFiles = async (
@@ -65,19 +70,19 @@ export const ensureImageFiles = async (
   image: PreparedImage,
   waiting: WaitOptions,
 ): Promise<ImageFiles> => {
-  const name = `files-${computeDigest(image.id)}`
+  if (!inspected.has(image.id)) inspected.set(image.id, await inspectImage(engine, image))
+  const { layers, settings } = inspected.get(image.id)!
+  // The images of two systems often differ only in a label, and then share one copy.
+  const name = `files-${computeDigest(JSON.stringify(layers))}`
   pinCacheEntry(name)
   const entry = await ensureCacheEntry(name, waiting, async (into, signal) => {
     waiting.progress(`image ${image.name}: copying its files`)
     chmodSync(into, 0o700)
-    const settings = await readImageSettings(engine, image)
-    writeFileSync(join(into, 'settings.json'), JSON.stringify(settings))
     const options = { Image: image.id, Cmd: ['true'] }
     await withScratchContainer(engine, `copy the files of ${image.name}`, options, async (source) =>
       unpack(await source.export(), join(realpathSync(into), 'root'), signal),
     )
   })
-  const settings = JSON.parse(readFileSync(join(entry, 'settings.json'), 'utf8'))
   return { ...image, folder: join(entry, 'root'), settings }
 }
 
