@@ -39,7 +39,10 @@ export const checkBreakpoints = async (
     if (thread !== undefined) return `thread ${thread} of ${node} reached ${name} ${nth}`
     return `${node} has made ${calls} of ${nth} calls${shouldBeSet ? ' so far' : ''}`
   })
-  return { held: states.every(({ isSet }) => isSet === shouldBeSet), summary: parts.join('; ') }
+  return {
+    held: states.every(({ breakpoint }) => (breakpoint !== undefined) === shouldBeSet),
+    summary: parts.join('; '),
+  }
 }
 
 export const awaitBreakpoints = async (

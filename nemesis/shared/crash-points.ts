@@ -1,5 +1,5 @@
 /**
- * Chooses the power failures that a search tries in a recorded run.
+ * Chooses the power failures and the disk errors that a search tries in a recorded run.
  *
  * Between two syncs, unsynced changes and acknowledgements only pile up. A failure just before the next sync takes effect can
  * lose the later changes, and so it can leave any state that an earlier failure could. So two kinds of moments are enough: the
@@ -204,4 +204,48 @@ export const listUnsyncedCrashPoints = (run: RecordedRun): readonly FaultPoint<F
   }))
   // A failure that loses nothing is a `kill`.
   return points.filter(({ plan }) => Object.values(plan.keeps).some((kept) => kept !== 'all'))
+}
+
+/** A node goes on for this long after an error, so that later writes can build on the damage; s. */
+const AFTER_ERROR_S = 0.5
+/** How many of the writes before one sync are failed in turn. */
+const MAX_FAILED_WRITES = 3
+
+/** The plans of `error-at-call`. They fail each distinct sync, and the writes that it would have made durable. */
+export const listErrorPoints = (run: RecordedRun) => {
+  const all = run.events.filter((event) => event.type === 'sync')
+  const moments = listMoments(run)
+    .filter((moment) => moment.type === 'sync')
+    .filter(({ node }) => !isBacking(run, findMember(run, node)))
+  if (findLastBoot(run) !== undefined) return []
+  return [...groupByPlace(run, moments)].flatMap(([name, similar]) => {
+    // Earlier writes have left something to lose, and later ones follow.
+    const sync = similar[(similar.length - 1) >> 1]!
+    const own = all.filter(({ node }) => node === sync.node)
+    const { at } = findStart(run, sync, own)
+    const before = own.filter((one) => one.at > at && one.at <= sync.at && one !== sync)
+    const isFollowed = own.some((one) => one.at > sync.at + BURST_S)
+    const toPoint = (call: 'write' | 'fsync', nth: number, what: string, rank: number) => ({
+      unit: 'disk call',
+      place: `${name}; ${what}${isFollowed ? '; more writes follow' : ''}`,
+      family: `${call} ${maskIds(sync.file)} ${isFollowed}`,
+      way: 'failed',
+      rank: rank + (isFollowed ? 0 : 1),
+      at,
+      for: roundDown(sync.at - at + AFTER_ERROR_S),
+      actsAt: sync.at,
+      plan: { targets: [sync.node], call, nth },
+    })
+    // A recording has pages instead of calls, so these numbers are estimates. Any other write is as good a place.
+    const countWrites = ({ file, changes }: RecordedSync): number =>
+      changes.filter((change) => change.action === 'write' && change.file === file).length
+    const earlier = before.reduce((sum, one) => sum + countWrites(one), 0)
+    const writes = Array.from(
+      { length: Math.min(countWrites(sync), MAX_FAILED_WRITES) },
+      (_, nth) => toPoint('write', earlier + nth + 1, `write ${nth + 1}`, nth / 3),
+    )
+    if (run.mayLoseWrites === true || !sync.call.includes('sync')) return writes
+    const nth = before.filter(({ call }) => call.includes('sync')).length + 1
+    return [...writes, toPoint('fsync', nth, 'the sync', 0.3)]
+  })
 }

@@ -1,5 +1,6 @@
-/** Crashes a node, or holds one of its threads, at a chosen system call (`supervisor/breakpoints.c`). */
+/** Crashes a node, holds one of its threads or fails a call, at a chosen system call (`supervisor/breakpoints.c`). */
 import type {
+  Breakpoint,
   BreakpointAction,
   BreakpointCall,
   Breakpoints,
@@ -10,7 +11,7 @@ import type { LockstepDisks } from './disks.ts'
 import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
 
 /** The numbers of `supervisor/faults.h`. */
-const ACTIONS: Record<BreakpointAction, number> = { crash: 1, 'power-failure': 2, hold: 3 }
+const ACTIONS: Record<BreakpointAction, number> = { crash: 1, 'power-failure': 2, hold: 3, fail: 4 }
 const CALLS: Record<BreakpointCall, number> = { any: 0, write: 1, fsync: 2, send: 3, 'sync-end': 4 }
 
 /**
@@ -23,12 +24,12 @@ export const createLockstepBreakpoints = (
   random: Random,
 ): Breakpoints => {
   const { supervisor } = nodes
-  const active = new Map<string, BreakpointAction>()
+  const active = new Map<string, Breakpoint>()
   const read: Breakpoints['read'] = async (name) => {
     const node = findNodeIndex(nodes, name)
     const { calls, tid, file, changes } = await supervisor.ask('read_breakpoint', { node })
     return {
-      isSet: active.has(name),
+      breakpoint: active.get(name),
       calls,
       thread: tid === 0 ? undefined : tid,
       ...(file !== '' && { file }),
@@ -36,8 +37,14 @@ export const createLockstepBreakpoints = (
     }
   }
   return {
-    set: async (names, { action, call, nth, caller, keeps }) => {
-      if (action === 'power-failure' || call === 'write' || call === 'sync-end')
+    set: async (names, breakpoint) => {
+      const { action, call, nth, caller, keeps } = breakpoint
+      if (
+        action === 'power-failure' ||
+        action === 'fail' ||
+        call === 'write' ||
+        call === 'sync-end'
+      )
         disks.requireDisks(names)
       for (const name of names) {
         supervisor.send('set_breakpoint', {
@@ -49,14 +56,18 @@ export const createLockstepBreakpoints = (
           caller: findNodeIndex(nodes, caller ?? name),
           keeps: formatKeptChanges(keeps, name),
         })
-        active.set(name, action)
+        active.set(name, breakpoint)
+        disks.noteErrors(name, 'breakpoint', action === 'fail')
       }
     },
     clear: async (actions) => {
-      const names = [...active].flatMap(([name, action]) => (actions.includes(action) ? name : []))
+      const names = [...active].flatMap(([name, { action }]) =>
+        actions.includes(action) ? name : [],
+      )
       for (const name of names) {
         supervisor.send('clear_breakpoint', { node: findNodeIndex(nodes, name) })
         active.delete(name)
+        disks.noteErrors(name, 'breakpoint', false)
       }
       // The supervisor may be a little ahead. Its answer comes after the exit of a node that has just crashed.
       await Promise.all(names.map(read))

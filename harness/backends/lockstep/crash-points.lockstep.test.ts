@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
 import crashAtCall from '../../../nemesis/crash-at-call.ts'
+import errorAtCall from '../../../nemesis/error-at-call.ts'
 import loseUnsynced from '../../../nemesis/lose-unsynced.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { withTempFolder } from '../../base/temp-folder.ts'
@@ -18,7 +19,9 @@ const { JobRunner } = (await import(
 const runner = new JobRunner()
 afterAll(() => runner.close())
 
-const script = join(import.meta.dirname, 'testing/paged-kv.py')
+/** A mode is the argument of paged-kv.py, or another script with its argument. */
+const toProgram = (mode: string): string =>
+  `python3 -S '${import.meta.dirname}'/testing/${mode.includes('.py') ? mode : `paged-kv.py ${mode}`}`
 const topology = { members: [{ name: 'n0', role: 'node', serves: true }], hasPrimaries: false }
 const UNTIL_S = 3
 const calls = [
@@ -30,8 +33,9 @@ const calls = [
 const run = (mode: string, episodes: PlannedEpisode[], job: Partial<Job> = {}) =>
   withTempFolder(async (store) => {
     const spec = {
-      ...({ system: 'paged-kv.py', backend: 'lockstep', workload: 'lin-kv' } as const),
-      userSystem: { program: `python3 -S '${script}' ${mode}`, workload: 'lin-kv' },
+      system: mode.includes('.py') ? mode.split(' ')[0]! : 'paged-kv.py',
+      ...({ backend: 'lockstep', workload: 'lin-kv' } as const),
+      userSystem: { program: toProgram(mode), workload: 'lin-kv' },
       options: {},
       seed: 1,
       nodes: 1,
@@ -111,6 +115,27 @@ test.each([
   expect((await run('in-place', first)).outcome).toBe('valid')
   const outcomes = (await tryAll('in-place', first)).map(({ outcome }) => outcome)
   expect(new Set(outcomes)).toEqual(new Set(['valid', 'violation']))
+})
+
+test.each([
+  ['durable-kv.py', []],
+  ['durable-kv.py careless', ['write']],
+  ['durable-kv.py hopeful', ['fsync']],
+])('one failed call breaks only a store that ignores it: %s', async (mode, harmful) => {
+  const { recording } = await run(mode, [])
+  const points = errorAtCall.listPoints!({ ...recording!, topology, fromS: 0.2, untilS: UNTIL_S })
+  const results = []
+  for (const { at, for: length, plan } of points)
+    results.push({
+      plan,
+      ...(await run(mode, [{ at, for: length, fault: 'error-at-call', plan }])),
+    })
+  expect(results.map(({ plan, outcome }) => [plan.call, outcome])).toEqual(
+    ['write', 'fsync'].map((call) => [
+      call,
+      (harmful as string[]).includes(call) ? 'violation' : 'valid',
+    ]),
+  )
 })
 
 test('a state whose sync never comes has no effect', async () => {

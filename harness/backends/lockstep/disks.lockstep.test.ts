@@ -231,7 +231,7 @@ test.each([
     const loop = 'for i in 1 2 3 4; do printf "$i " >>f; sync f; printf "$i "; done'
     expect(await run('a', loop)).toBe(printed)
     expect(await breakpoints.read('a')).toEqual({
-      isSet: true,
+      breakpoint: { action: 'crash', call, nth: 3 },
       calls: 3,
       thread: expect.any(Number),
     })

@@ -19,7 +19,7 @@ type Condition = 'stall_disk' | 'fill_disk' | 'fail_disk'
 
 export class LockstepDisks implements Disks {
   /** For each node, the conditions that make its disk return errors now. */
-  private readonly errors: readonly Set<Condition>[]
+  private readonly errors: readonly Set<Condition | 'breakpoint'>[]
   /** For each node, when the last such condition ended. */
   private readonly errorsEndedAt: number[] = []
   /** For each node without a disk, the error that says why. */
@@ -85,6 +85,13 @@ export class LockstepDisks implements Disks {
     return this.errors[index]!.size > 0 || (this.errorsEndedAt[index] ?? -1) > ns
   }
 
+  /** Notes that something begins or ceases to make a node's disk return errors. */
+  noteErrors(name: string, cause: Condition | 'breakpoint', isOn: boolean): void {
+    const index = this.find(name)
+    if (isOn) this.errors[index]!.add(cause)
+    else if (this.errors[index]!.delete(cause)) this.errorsEndedAt[index] = this.nodes.clock.now()
+  }
+
   async probe(name: string): Promise<DiskAnswer> {
     const { error } = await this.tryWrite(name, PROBE_BYTES)
     if (error === 0) return 'written'
@@ -148,12 +155,9 @@ export class LockstepDisks implements Disks {
   }
 
   private set(condition: Condition, names: readonly string[], isOn: boolean): void {
-    for (const index of names.map((name) => this.find(name))) {
-      this.nodes.supervisor.send(condition, { node: index, isOn })
-      if (condition === 'stall_disk') continue
-      if (isOn) this.errors[index]!.add(condition)
-      else if (this.errors[index]!.delete(condition))
-        this.errorsEndedAt[index] = this.nodes.clock.now()
+    for (const name of names) {
+      this.nodes.supervisor.send(condition, { node: this.find(name), isOn })
+      if (condition !== 'stall_disk') this.noteErrors(name, condition, isOn)
     }
   }
 

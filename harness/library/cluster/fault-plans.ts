@@ -120,6 +120,12 @@ export interface FaultPlans {
     readonly links: Links
     readonly percent?: number
   }
+  /** Fails a node’s n-th write (ENOSPC) or sync (EIO), once (only --backend lockstep). */
+  readonly 'error-at-call': {
+    readonly targets: Targets
+    readonly call: 'write' | 'fsync'
+    readonly nth: number
+  }
   /** Limits the number of open files. */
   readonly fds: {
     readonly targets: Targets

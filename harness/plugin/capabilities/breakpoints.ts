@@ -11,8 +11,11 @@ import type { CrashState, SettledChange } from './disks.ts'
  */
 export type BreakpointCall = 'write' | 'fsync' | 'send' | 'any' | 'sync-end'
 
-/** `crash` kills the node, `power-failure` also drops its unsynced writes, and `hold` stops only the calling thread. */
-export type BreakpointAction = 'crash' | 'power-failure' | 'hold'
+/**
+ * `crash` kills the node, `power-failure` also drops its unsynced writes, and `hold` stops only the calling thread. `fail` makes a sync
+ * return EIO, or a write ENOSPC. A write that extends a file first writes half of its bytes, and the error goes to the next write.
+ */
+export type BreakpointAction = 'crash' | 'power-failure' | 'hold' | 'fail'
 
 export interface Breakpoint {
   readonly action: BreakpointAction
@@ -27,7 +30,8 @@ export interface Breakpoint {
 
 /** The state of a node's latest breakpoint. */
 export interface BreakpointState {
-  readonly isSet: boolean
+  /** Undefined once it is cleared. */
+  readonly breakpoint: Breakpoint | undefined
   /** How many calls it has counted. */
   readonly calls: number
   /** The ID of the thread that has reached it, if any. */

@@ -1,6 +1,7 @@
 /*
- * A breakpoint counts the calls of a node. Just before the n-th call runs, it crashes the node or
- * holds the thread. It may also follow the count of another node, so that both crash at once.
+ * A breakpoint counts the calls of a node. Just before the n-th call runs, it crashes the node,
+ * holds the thread or fails the call. It may also follow the count of another node, so that both
+ * crash at once.
  */
 #include "faults.h"
 
@@ -68,9 +69,16 @@ static bool count_call(const Thread *thread, int fd) {
     Breakpoint *breakpoint = find_breakpoint(node);
     if (breakpoint->action == NO_ACTION || breakpoint->caller != caller) continue;
     breakpoint->tid = thread->tid;
-    if (breakpoint->action != HOLD) crash(node, breakpoint);
+    if (breakpoint->action == CRASH || breakpoint->action == POWER_FAILURE) crash(node, breakpoint);
   }
   return true;
+}
+
+/* Whether the node's next call of this kind on its disk must fail. */
+bool is_due_to_fail(const Node *node, int call) {
+  const Breakpoint *breakpoint = find_breakpoint(node);
+  return breakpoint->action == FAIL && (int)breakpoint->call == call && breakpoint->tid &&
+         breakpoint->failure != FAILED;
 }
 
 /* Returns whether the thread is held or dead. */
@@ -80,7 +88,7 @@ bool stop_at_breakpoint(Thread *thread) {
   if (breakpoint->action == NO_ACTION) return false;
   if (is_counting(node) && !thread->faults.has_begun && is_counted(thread, breakpoint))
     count_call(thread, -1);
-  if (breakpoint->tid != thread->tid) return false;
+  if (breakpoint->tid != thread->tid || breakpoint->action == FAIL) return false;
   if (breakpoint->action == HOLD) hold_for_fault(thread, NEVER);
   return true;
 }

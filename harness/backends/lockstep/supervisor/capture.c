@@ -37,6 +37,15 @@ void capture_write(Thread *thread, const Disk *disk, Write write) {
   capture_call(disk, "write", write.fd, detail, bytes);
 }
 
+/* Call this when a breakpoint fails a write or a sync. */
+void capture_failure(Thread *thread, const Disk *disk, int error) {
+  if (!disk->is_captured) return;
+  long call = thread->registers.orig_rax;
+  const Target *file = call == SYS_msync || call == SYS_sync ? NULL : find_target(thread);
+  const char *action = error == EIO ? "EIO for a sync of" : "ENOSPC for a write to";
+  capture_call(disk, action, file ? file->copy : -1, "", (Bytes){0});
+}
+
 /* Call this when a sync of this file, or of all files if `fd` is -1, takes effect. */
 void capture_sync(const Disk *disk, int fd) {
   if (disk->is_captured) capture_call(disk, fd < 0 ? "sync" : "fsync", fd, "", (Bytes){0});

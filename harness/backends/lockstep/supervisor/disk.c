@@ -157,11 +157,18 @@ static void begin_sync_call(Thread *thread, Disk *disk, const Target *file) {
   faults->last_change = disk->log.last_number;
 }
 
+static void fail_once(Thread *thread, const Disk *disk, int error) {
+  find_breakpoint(disk->node)->failure = FAILED;
+  capture_failure(thread, disk, error);
+  answer(thread, -error);
+}
+
 static void handle_disk_sync(Thread *thread, Disk *disk, Handler *handle) {
   long call = thread->registers.orig_rax;
   bool is_for_file = call == SYS_fsync || call == SYS_fdatasync;
   const Target *file = is_for_file ? find_target(thread) : NULL;
   if (is_for_file && !(file && is_on_disk(disk, file->copy))) return handle(thread);
+  if (is_due_to_fail(disk->node, SYNC_CALL)) return fail_once(thread, disk, EIO);
   if (!thread->faults.is_syncing) begin_sync_call(thread, disk, file);
   if (!admit_call(thread, disk, 0) || !transfer(thread, disk, thread->faults.bytes)) return;
   handle(thread);
@@ -226,6 +233,25 @@ static bool admit_fallocate(Thread *thread, Disk *disk, const Target *file) {
   return true;
 }
 
+/* A disk that fills up takes the start of an append, and refuses the next write. */
+static void fail_write(Thread *thread, Disk *disk, const Target *file, Write whole) {
+  Breakpoint *breakpoint = find_breakpoint(disk->node);
+  Write half = whole;
+  half.length /= 2;
+  bool is_cut = breakpoint->failure == NOT_FAILED && half.length > 0 && !half.is_direct &&
+                whole.offset + whole.length > file->file.st_size;
+  if (!is_cut || begin_write(disk, half)) return fail_once(thread, disk, ENOSPC);
+  breakpoint->failure = CUT_SHORT;
+  capture_write(thread, disk, half);
+  char *bytes = malloc(half.length);
+  size_t length = read_buffers(thread, 0, bytes, half.length);
+  /* The copy shares its position with the node's descriptor. */
+  long written = find_position(thread) == -1 ? write(half.fd, bytes, length)
+                                             : pwrite(half.fd, bytes, length, half.offset);
+  answer(thread, written < 0 ? -errno : written);
+  free(bytes);
+}
+
 static bool is_read_call(long call) {
   return call == SYS_read || call == SYS_readv || call == SYS_pread64 || call == SYS_preadv ||
          call == SYS_preadv2;
@@ -244,6 +270,10 @@ static bool admit_file_call(Thread *thread, Disk *disk, const Target *file) {
   }
   int flags = call == SYS_pwritev2 ? argument(thread, 5) : 0;
   Write write = describe_write(file->copy, find_position(thread), measure_buffers(thread), flags);
+  if (is_due_to_fail(disk->node, WRITE_CALL)) {
+    fail_write(thread, disk, file, write);
+    return false;
+  }
   if (!admit_write(thread, disk, write)) return false;
   capture_write(thread, disk, write);
   return true;

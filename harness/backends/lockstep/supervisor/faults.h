@@ -139,6 +139,7 @@ void handle_on_disk(Thread *thread, Disk *disk, Handler *handle);
 
 /* capture.c; network.h has the rest */
 void capture_write(Thread *thread, const Disk *disk, Write write);
+void capture_failure(Thread *thread, const Disk *disk, int error);
 void capture_sync(const Disk *disk, int fd);
 void capture_change(const Unsynced *log, const Change *change);
 
@@ -155,7 +156,7 @@ void report_sync(Disk *disk, const char *call, int fd);
 bool handle_name_call(Thread *thread, Disk *disk, Handler *handle);
 
 /* breakpoints.c */
-typedef enum { NO_ACTION, CRASH, POWER_FAILURE, HOLD } Action;
+typedef enum { NO_ACTION, CRASH, POWER_FAILURE, HOLD, FAIL } Action;
 typedef struct {
   Action action;
   enum { ANY_CALL, WRITE_CALL, SYNC_CALL, SEND_CALL, END_OF_SYNC } call;
@@ -165,9 +166,11 @@ typedef struct {
   uint64_t seed; /* decides that otherwise */
   pid_t tid;     /* the thread that has reached it, or 0 */
   char *file;    /* that this thread was syncing */
+  enum { NOT_FAILED, CUT_SHORT, FAILED } failure; /* how far the action FAIL has got */
 } Breakpoint;
 Breakpoint *find_breakpoint(const Node *node);
 bool is_send(const Thread *thread);
+bool is_due_to_fail(const Node *node, int call);
 bool stop_at_breakpoint(Thread *thread);
 bool stop_at_end_of_sync(const Thread *thread, int fd);
 
