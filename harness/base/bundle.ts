@@ -82,7 +82,9 @@ export const bundle = async (request: BundleRequest): Promise<string> => {
   } catch (error) {
     const [first] = (error as { readonly errors?: readonly RolldownLog[] }).errors ?? []
     if (first === undefined) throw error
-    throw new BundleError(`${formatLocation(first)}${firstPlainLine(first.message)}`)
+    const message = `${formatLocation(first)}${firstPlainLine(first.message)}`
+    const isTyped = /\.[cm]?js:.*found `:`/.test(message)
+    throw new BundleError(`${message}${isTyped ? '; a file with types must end in .ts' : ''}`)
   }
 }
 

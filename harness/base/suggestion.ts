@@ -10,7 +10,6 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   replay: 'rerun repro reproduce repeat retry',
   shrink: 'minimize minimise reduce',
   show: 'report view open inspect log logs',
-  runs: 'history results',
   list: 'ls',
   init: 'new create setup install',
   clean: 'down prune rm cleanup',
@@ -18,6 +17,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   // Options
   'time-limit': 'duration time timeout seconds length',
   budget: 'duration time timeout time-limit',
+  runs: 'history results seeds repeat times',
   concurrency: 'clients threads users vus workers',
   rate: 'rps qps throughput',
   nodes: 'replicas node-count size n',
@@ -36,7 +36,8 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   loss: 'drop packet-loss flaky',
   'clock-jump': 'clock skew clock-skew time',
   'lose-unsynced': 'power power-failure power-loss',
-  // Promises and backends
+  // Clients, promises and backends
+  postgres: 'pg psql postgresql',
   linearizable: 'strong atomic linear strict',
   sim: 'simulation simulator simulated',
   lockstep: 'virtual virtual-time deterministic',
@@ -53,7 +54,10 @@ export const findClosestName = (given: string, known: readonly string[]): string
   const near = known
     .map((name) => ({ name, off: name.startsWith(given) ? 1 : distance(word, name.toLowerCase()) }))
     .toSorted((a, b) => a.off - b.off || a.name.length - b.name.length)[0]
-  const isNear = near !== undefined && near.off <= Math.max(2, Math.ceil(near.name.length / 3))
+  const isNear =
+    near !== undefined &&
+    near.off < Math.max(2, given.length) &&
+    near.off <= Math.max(2, Math.ceil(near.name.length / 3))
   return synonym ?? (isNear ? near.name : undefined)
 }
 

@@ -99,7 +99,12 @@ const explainParseError = (
   if (given === undefined) return message.replaceAll(/\s*\n\s*/g, ' ')
   const [option, first] = argv.slice(argv.lastIndexOf(given) - 2)
   const isList = ['--faults', '-f', '--service', '--hosts'].includes(option ?? '')
-  const hint = isList ? `; separate the values by commas: ${option} ${first},${given}` : ''
+  const isPair = ['--option', '-o'].includes(option ?? '') && !first?.includes('=')
+  const hint = isList
+    ? `; separate the values by commas: ${option} ${first},${given}`
+    : isPair
+      ? `; expected KEY=VALUE: ${option} ${first}=${given}`
+      : ''
   return `unexpected argument ${JSON.stringify(given === DASH_PLACEHOLDER ? '-' : given)}${hint}`
 }
 

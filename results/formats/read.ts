@@ -175,5 +175,9 @@ const formatOf = (head: string, name: string, wanted: FormatName | undefined): H
     throw new FormatError(
       `${name}: found code, expected a history; "schism test ${name}" runs a test file`,
     )
+  if (/^\s*\[?\{'/.test(first))
+    throw new FormatError(
+      `${name}:1: found ${excerpt(first)}, expected JSON with double quotes; in Python, write json.dumps(event)`,
+    )
   throw new FormatError(`${name}:1: unknown format: found ${excerpt(first)}: expected ${expected}`)
 }

@@ -58,8 +58,8 @@ const NEVER_SUCCEEDS =
   'An operation has never succeeded, and the errors below say why. Correct that first. If only the faults are to blame, use fewer.'
 
 const NO_EFFECT =
-  'The fault never took effect, so the run says nothing about it. The table of faults below shows the ' +
-  'evidence; schism doctor lists the faults that this machine supports.'
+  'The fault never took effect, so the run says nothing about it. If its trigger never fired, compare the trigger with the logs, ' +
+  'or run longer. Otherwise schism doctor lists the faults that this machine supports.'
 
 /** The advice for each reason code. `RUN` is replaced by the run's ID. Codes whose message is enough have no advice. */
 const advice: AdviceTable = {

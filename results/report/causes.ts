@@ -37,6 +37,11 @@ export const OPERATION_CAUSES: readonly Cause[] = [
       'The service rejects the request itself: compare its body, headers and user with what the route expects.',
   },
   {
+    pattern: status('500'),
+    advice:
+      "The service fails on every such request. Its log, in the run's folder under logs/, should say why.",
+  },
+  {
     pattern: /fetch failed.*(ECONNREFUSED (127\.0\.0\.1|::1):|ENOTFOUND|EAI_AGAIN)/,
     isHopeless: true,
     advice:
@@ -83,6 +88,17 @@ export const RUN_CAUSES: readonly Cause[] = [
     pattern: /returned only null or undefined/,
     advice:
       'Correct the route or the field in the query. If null is the right answer, let the query return true or false.',
+  },
+  {
+    pattern: /but the calls have keys such as/,
+    advice:
+      'Make both sides give the same key: pick it from each effect in the query, and from the input with a third argument of ' +
+      'exactlyOnce, such as ({ key }) => key. If the keys are null, check that the action sends an object, not JSON text.',
+  },
+  {
+    pattern: /does not build: .*("[^"]+": |" )not found/,
+    advice:
+      'A COPY of the Dockerfile names a file that its build context lacks. Build that file first, or correct the path or .dockerignore.',
   },
   {
     pattern: /its check threw for/,

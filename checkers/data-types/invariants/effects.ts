@@ -64,6 +64,9 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   unexpected: 'was refused, but took effect',
 }
 
+/** The usual limits of a paginated route. */
+const PAGE_SIZES = [10, 15, 20, 25, 30, 50, 100, 200, 500, 1000]
+
 const explain = (
   { type, elements = [] }: Anomaly,
   action: string,
@@ -75,9 +78,14 @@ const explain = (
   const first = calls.find(isAcknowledged) ?? calls[0]!
   const call = `${action} ${quoteValue(first.invoke.value)} at ${formatTime(first.invoke.time)}`
   const all = `${keys.length} of ${pluralize(byKey.size, 'key')}: ${abbreviateList(keys)}`
+  const { length } = readKeys(query.completion!.value)
+  const hint =
+    type === 'lost' && PAGE_SIZES.includes(length)
+      ? `; the answer has exactly ${length} items, so check that it is not just one page`
+      : ''
   return {
     type,
-    summary: `${call} ${PROBLEMS[type]} (${all})`,
+    summary: `${call} ${PROBLEMS[type]} (${all})${hint}`,
     ops: [...calls, query].map(({ invoke }) => invoke.index),
     elements,
   }

@@ -217,12 +217,13 @@ export const parseSettings = <T>(
   const unknown = unknownKey(result.error.issues, [])
   if (unknown === undefined) throw new UsageError(`${source}: ${formatFirstIssue(result.error)}`)
   const { place, key } = unknown
-  const known = place.includes('system')
-    ? [...new Set(systemKinds.flatMap(({ shape }) => Object.keys(shape)))]
-    : Object.keys(fieldsAt(place))
-  throw new UsageError(
-    `${source}: ${[...place, key].join('.')}: unknown${formatDidYouMean(key, known)}`,
-  )
+  const ofSystem = [...new Set(systemKinds.flatMap(({ shape }) => Object.keys(shape)))]
+  const known = place.includes('system') ? ofSystem : Object.keys(fieldsAt(place))
+  const hint =
+    known.includes('system') && ofSystem.includes(key)
+      ? `; it belongs in the system, as in system: { ${key}: … }`
+      : formatDidYouMean(key, known)
+  throw new UsageError(`${source}: ${[...place, key].join('.')}: unknown${hint}`)
 }
 
 interface UnknownKey {

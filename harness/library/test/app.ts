@@ -170,7 +170,7 @@ export class AppCall {
     const number = port ?? chosen.port
     if (number !== undefined) return chosen.node.endpoint(number)
     throw new BrokenClient(
-      `the service ${service} declares no port: name one, as in ${service}:8080`,
+      `the service ${service} declares no port: give it "expose" in the compose file, or call http://${service}:PORT/…`,
     )
   }
 }

@@ -99,6 +99,7 @@ test.each<[string, (app: App) => unknown]>([
   ['expected /PATH or http://SERVICE/PATH', (app) => app.get('orders')],
   ['the service worker declares no port', (app) => app.address('worker')],
   ['expected an await for each', (app) => void app.post('/409')],
+  ['return the parsed body', async (app) => (await app.post<Response>('/200')).json()],
   ['expected a result that is JSON', () => globalThis],
 ])('a mistake in the test ends the run: %s', async (message, act) => {
   await expect(call(act)).rejects.toThrow(message)

@@ -39,7 +39,15 @@ const isMistake = (error: unknown): error is Error =>
   error instanceof ReferenceError ||
   error instanceof BrokenClient ||
   (error instanceof TypeError &&
-    /^app\.\w+(\(\.\.\.\)\.\w+)? is not a function/.test(error.message))
+    /^(app\.\w+(\(\.\.\.\)\.\w+)?|\S*( value\))?\.json) is not a function/.test(error.message))
+
+const explainTypeError = ({ message }: Error, isPending: boolean): string => {
+  if (isPending) return '; expected an await before it'
+  if (message.includes('.json is')) return '; app.get and app.post return the parsed body'
+  return /^app\.(get|post|put|patch|delete|fetch) is/.test(message)
+    ? '; expected the arguments (app, input)'
+    : ''
+}
 
 /** Runs a function of the test. `place` names it in errors. */
 const perform = async <T>(place: string, context: CallContext, work: (app: App) => T) => {
@@ -53,8 +61,7 @@ const perform = async <T>(place: string, context: CallContext, work: (app: App) 
     return result instanceof Response ? await call.readResponse(result) : result
   } catch (error) {
     if (isMistake(error)) {
-      const hint =
-        error instanceof TypeError && call.pending > 0 ? '; expected an await before it' : ''
+      const hint = error instanceof TypeError ? explainTypeError(error, call.pending > 0) : ''
       throw new BrokenClient(`${place}: ${error.message}${describeErrorLocation(error)}${hint}`)
     }
     // `fetch` says only "fetch failed".

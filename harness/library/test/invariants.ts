@@ -73,7 +73,12 @@ const toCondition =
 const requireType = (place: string, found: unknown, ...types: readonly string[]): void => {
   if (types.includes(typeof found)) return
   const expected = types.filter((type) => type !== 'undefined').join(' or a ')
-  const what = found instanceof Promise ? 'a promise' : quoteValue(found)
+  const what =
+    found instanceof Promise
+      ? 'a promise'
+      : typeof found === 'function'
+        ? 'a function'
+        : quoteValue(found)
   throw new UsageError(`${place}: expected a ${expected}, found ${what}`)
 }
 
@@ -85,7 +90,7 @@ const describeSource = <S, C>(place: string, source: string | Query<unknown, S, 
 }
 
 const toKeyedAction = (place: string, action: string, keyOf: KeyOf = (input) => input) => {
-  requireType(place, action, 'string')
+  requireType(`${place}: the name of the action`, action, 'string')
   requireType(`${place}: key`, keyOf, 'function')
   const keyed: KeyedAction = {
     action,

@@ -91,9 +91,18 @@ interface DrawState {
   readonly unanswered: readonly Call[]
 }
 
+/** As text, the context would give all calls the same input, and a correct application would seem to repeat their effect. */
+const NOT_TEXT = {
+  [Symbol.toPrimitive]: (): never => {
+    throw new Error(
+      'it gets an object, and uses that as text or as a number; expected ({ id }) => …',
+    )
+  },
+}
+
 const drawInput = (source: Source, context: InputContext): unknown => {
   try {
-    const input = source.input(context)
+    const input = source.input({ ...context, ...NOT_TEXT })
     if (input instanceof Promise) throw new Error('it returned a promise, expected the input')
     return toJson(input)
   } catch (error) {

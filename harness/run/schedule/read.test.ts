@@ -116,11 +116,12 @@ describe('a schedule from a file', () => {
 
   test.each([
     ['text that is not JSON', '{', /plan\.json: not JSON/],
+    ['a comment', '{\n  // the leader\n}', /not JSON: .* in line 2; JSON allows no comments/],
     ['a number instead of a schedule', '7', /plan\.json: expected object, found number/],
     [
       'no plan',
       { episodes: [{ at: 1, for: 1, fault: 'kill' }] },
-      /0\.plan: expected string or .* or record, found nothing/,
+      /0\.plan: found nothing, expected the fault's settings, as in/,
     ],
     ['no episodes', {}, /episodes: expected array, found nothing/],
     [

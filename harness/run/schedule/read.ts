@@ -23,6 +23,13 @@ export const readSchedule = (file: string, system: string, context: ScheduleCont
   return checkSchedule(file, content, context)
 }
 
+/** A plan may be any JSON, so the schema can only list all types. */
+const explainMissingPlan = (issue: string): string =>
+  issue.replace(
+    /(?<=\.plan: )expected string or .*, found nothing$/,
+    `found nothing, expected the fault's settings, as in "fault": "kill", "plan": {"targets": ["n1"]}`,
+  )
+
 const readContent = (file: string): Schedule => {
   const found = readJson(file)
   const wasExecuted = typeof found === 'object' && found !== null && 'executed' in found
@@ -34,7 +41,9 @@ const readContent = (file: string): Schedule => {
   const isWithin = typeof found === 'object' && found !== null && 'schedule' in found
   const result = schedule.safeParse(isWithin ? found.schedule : found)
   if (!result.success)
-    throw new UsageErrors(formatIssues(result.error).map((line) => `${file}: ${line}`))
+    throw new UsageErrors(
+      formatIssues(result.error).map((line) => `${file}: ${explainMissingPlan(line)}`),
+    )
   const { system, title } = isWithin
     ? (found as Readonly<Record<string, unknown>>)
     : ({} as Readonly<Record<string, unknown>>)
@@ -56,7 +65,15 @@ export const readJson = (file: string, rules: FileRules = { followsLinks: true }
   try {
     return refuseDeepNesting(JSON.parse(text) as unknown)
   } catch (error) {
-    const what = error instanceof SyntaxError ? 'not JSON: ' : ''
-    throw new UsageError(`${file}: ${what}${messageOf(error)}`)
+    const what = error instanceof SyntaxError ? explainSyntaxError(error, text) : messageOf(error)
+    throw new UsageError(`${file}: ${what}`)
   }
+}
+
+/** Node names only the position in the whole text. */
+const explainSyntaxError = ({ message }: SyntaxError, text: string): string => {
+  const [, problem = message, position] = /^(.*) in JSON at position (\d+)/.exec(message) ?? []
+  const line = position && ` in line ${text.slice(0, Number(position)).split('\n').length}`
+  const isJavaScript = /^\s*\/[/*]|,\s*[\]}]/m.test(text)
+  return `not JSON: ${problem}${line ?? ''}${isJavaScript ? '; JSON allows no comments and no trailing commas' : ''}`
 }

@@ -107,6 +107,8 @@ export class Router {
     if (this.timers.size > MAX_IN_FLIGHT) return `at most ${MAX_IN_FLIGHT} messages under way`
     // An unknown `src` would bypass partitions. A node may still forward a request under its client's name.
     if (!this.isKnown(src)) return `the node_id from init, "${from.name}", as "src"`
+    if (isClient(src) && dest === from.name && !from.isReady)
+      return `"src": "${dest}" and "dest": "${src}", because a reply swaps them`
     if (!this.isKnown(dest))
       return `a node, a client or a service (${[...this.services.keys()].join(', ')}) as "dest"`
     if (isClient(dest) && body.in_reply_to !== undefined) {
