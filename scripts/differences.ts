@@ -20,7 +20,7 @@ const SECTIONS = {
   UNSEEN: ['Always different', 'The supervisor cannot tell whether a program depends on these.'],
 } as const
 
-export const listDifferences = () => {
+export const listDifferencesFromLinux = () => {
   const table = readFileSync(TABLE, 'utf8')
   const calls = [...table.matchAll(/^REFUSED_CALL\((\w+), \d, (\w+)\)/gm)]
   return [...table.matchAll(/^DIFFERENCE\((\w+), (\w+), (\w+), "(.*)"\)$/gm)].map(
@@ -37,7 +37,7 @@ export const listDifferences = () => {
 export const describeDifferences = (): string =>
   Object.entries(SECTIONS)
     .flatMap(([kind, [title, effect]]) => {
-      const rows = listDifferences().filter((row) => row.kind === kind)
+      const rows = listDifferencesFromLinux().filter((row) => row.kind === kind)
       const hasErrors = rows.some(({ error }) => error !== undefined)
       const table = formatTable(
         ['name', 'difference', ...(hasErrors ? ['calls', 'error'] : [])],

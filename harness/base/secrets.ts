@@ -83,7 +83,7 @@ export const addSecret = (value: string): void => {
   pattern = undefined
 }
 
-/** Whether a known secret contains this word. A text that has lost its digits and punctuation may still give a secret away. */
+/** Whether this is a word of a known secret. The summary of a request keeps only words, so it could leak a secret in parts. */
 export const isPartOfSecret = (word: string): boolean =>
   [...spellings].some((spelling) => spelling.split(/[^\w-]+/).includes(word))
 

@@ -308,8 +308,8 @@ export type BroadcastCall =
       /** The channel on which the message is broadcast. */
       readonly key?: Key
       /**
-       * Invoked with the message and completes with it. For causal order it also completes with the messages that the
-       * node had delivered before this broadcast, back to its own previous message, if the system reports them.
+       * The message. To have causal order checked, complete with `{ message, after }` instead: `after` lists the messages that
+       * the node has delivered between its own previous broadcast and this one.
        */
       readonly value: number | { readonly message: number; readonly after: readonly number[] }
     }

@@ -12,7 +12,7 @@ export interface JobRules {
   readonly unique?: true
   /**
    * The library merges the jobs of the group, so not all of them run. `runs-again`: after each add, some job starts and
-   * succeeds. `latest-wins`: that job is the added one, or one that was not added before it.
+   * succeeds. `latest-wins`: that job must also be the added one, a concurrent one or a newer one.
    */
   readonly merges?: 'runs-again' | 'latest-wins'
 }

@@ -18,7 +18,10 @@ export interface DeterminismResult {
   readonly message: string
 }
 
-/** Replays a violation twice, with traces. Also returns an exact replay, because only that has captured the nodes' messages. */
+/**
+ * Replays a violation twice, with traces, to check that it repeats byte for byte. If it does, the result includes one of the replays,
+ * because the original run did not capture the nodes' messages.
+ */
 export const checkReplayDeterminism = async (
   violation: Violation,
   executor: Pick<Executor, 'run'>,

@@ -20,7 +20,7 @@ const hit = (fault: string, at: number, length: number, node = 'n1'): PlannedEpi
 })
 
 test('the timeline has the actual time of a late episode, and no episode without effect', async () => {
-  // The pause of a node that is down waits in vain for evidence, and delays the last episode.
+  // The node is already dead when it is paused. schism waits in vain for the pause to take effect, so the last episode starts late.
   const episodes = [hit('kill', 0.1, 0.2), hit('pause', 0.2, 0.1), hit('pause', 0.31, 0.2, 'n2')]
   const run = withCalls(withEpisodes(base, episodes), [read(0), read(6)])
   const { executed } = (await simulateRun(run)).simulated

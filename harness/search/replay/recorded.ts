@@ -212,7 +212,7 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
   const plan = planFile === undefined ? undefined : readFinding(planFile, { followsLinks: false })
   if (plan === undefined)
     throw new UsageError(`${planFile ?? folder}: expected a run (${files.run}) or a finding`)
-  // A finding does not keep the values of variables, but its run in the store does.
+  // A finding omits the compose file's environment variables, so read them from the saved run, if this folder is one.
   const { variables } = readStoredRun(folder).run ?? {}
   // The user may have given the system another name.
   const planFor = ({ spec }: ResolvedSystem) => ({ ...plan, system: spec.system })

@@ -17,7 +17,7 @@ import {
 import { isGoProgram, listGoFunctions } from './go.ts'
 import { listGoEntryPoints } from './go-entrances.ts'
 import { InstructionFinder } from './instructions.ts'
-import { isRuntime, isSystemProgram } from './programs.ts'
+import { isInterpreterOrVm, isSystemProgram } from './programs.ts'
 import { listNativeFunctions } from './symbols.ts'
 
 /** The order of `Purpose` in `supervisor/state.h`. */
@@ -139,7 +139,7 @@ const buildTable = (id: number, purpose: Purpose, elf: Elf, text: Section): Plac
 
 /** Returns undefined for a program that gets no probes. @throws RangeError if the file is malformed */
 const loadTable = (fd: number, path: string, purpose: Purpose): PlaceTable | undefined => {
-  if (isRuntime(path)) return undefined
+  if (isInterpreterOrVm(path)) return undefined
   const elf = new Elf(fd)
   if (purpose === 'coverage' && (isSystemProgram(path) || !isGoProgram(elf))) return undefined
   if (RUNTIME_SYMBOL.test(elf.readSection('.dynstr').bytes.toString('latin1'))) return undefined

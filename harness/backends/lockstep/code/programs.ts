@@ -8,7 +8,7 @@ const RUNTIME =
 const INSTALLED =
   /^(\/sys(\/schism\/jails\/\d+\/root)?)?(\/usr)?\/(s?bin|lib\w*|local\/go)\/|\/(gosu|go|pkg\/tool\/\w+\/\w+)$/
 
-export const isRuntime = (path: string): boolean => RUNTIME.test(basename(path))
+export const isInterpreterOrVm = (path: string): boolean => RUNTIME.test(basename(path))
 
 export const isNodeJsBinary = (path: string): boolean => /^node(js)?$/.test(basename(path))
 

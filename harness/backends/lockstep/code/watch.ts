@@ -9,7 +9,7 @@ import type { Supervisor } from '../supervisor.ts'
 import type { GoFunction } from './go.ts'
 import { REPORT_PERIOD_MS, readNodeCoverage } from './node-coverage.ts'
 import { findPlaceTable } from './place-tables.ts'
-import { isNodeJsBinary, isRuntime, isSystemProgram } from './programs.ts'
+import { isInterpreterOrVm, isNodeJsBinary, isSystemProgram } from './programs.ts'
 
 export interface WatchedNode {
   readonly name: string
@@ -61,7 +61,7 @@ export class ExecutedCodeTracker {
 
   private noteThreads({ name, isOwn }: WatchedNode, path: string): void {
     this.hasNode ||= isOwn && isNodeJsBinary(path)
-    if (isRuntime(path)) return
+    if (isInterpreterOrVm(path)) return
     this.threaded.set(name, this.threaded.get(name) || (isOwn && !isSystemProgram(path)))
   }
 

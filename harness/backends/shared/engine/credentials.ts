@@ -43,7 +43,7 @@ export const findCredentials = async (
   const helper = config.credHelpers?.[serveraddress] ?? config.credsStore
   const found = helper
     ? await askHelper(helper, serveraddress)
-    : readStoredRun(config, serveraddress)
+    : readStoredLogin(config, serveraddress)
   const secret = found?.identitytoken ?? found?.password
   if (!secret) return undefined
   addSecret(secret)
@@ -63,7 +63,7 @@ const findAddress = async (engine: Engine, registry: string | undefined): Promis
 
 type Login = Omit<Credentials, 'serveraddress'>
 
-const readStoredRun = ({ auths }: DockerConfig, address: string): Login | undefined => {
+const readStoredLogin = ({ auths }: DockerConfig, address: string): Login | undefined => {
   const stored = Object.entries(auths ?? {}).find(
     ([key]) => extractHost(key) === extractHost(address),
   )?.[1]

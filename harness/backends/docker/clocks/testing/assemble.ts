@@ -1,6 +1,6 @@
 /**
- * Assembles the sources in `asm/`: for `scripts/shims.ts`, which writes `shims.ts`, and for the test that compares the
- * two in a container with an assembler.
+ * Assembles the sources in `asm/`. `scripts/shims.ts` generates the machine code with this, and a container test checks with it that
+ * the generated code still matches the sources.
  */
 import type { Shim } from '../shims.ts'
 
