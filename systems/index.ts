@@ -14,7 +14,7 @@ export {
   s3Clients,
   stdioClients,
 } from './protocols/clients.ts'
-export * from './workers/shared/public.ts'
+export * from './workers/adapted/public.ts'
 
 /**
  * Consul, to run next to your own system (see `withParts`). Its servers are named `c1` and so on.

@@ -19,7 +19,7 @@ import {
   parseInteger,
   parseIntegerOrNull,
 } from '../shared/clients.ts'
-import type { MongoAccessConfig } from './connection.ts'
+import type { Access } from './connection.ts'
 import { Router } from './router.ts'
 
 /** All collections that the clients use. They must exist, because not every transaction can create one. */
@@ -170,7 +170,7 @@ const predicate =
 
 /** Returns a client factory for each data type. */
 export const createClients = <Context extends ClientContext>(
-  accessOf: (context: Context) => MongoAccessConfig,
+  accessOf: (context: Context) => Access,
 ) => {
   const open =
     <C extends Call>(performOf: (router: Router) => PerformCall<C>, isSession = false) =>

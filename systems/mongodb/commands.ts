@@ -1,7 +1,7 @@
 /** A client that sends the database commands of a plan, such as `{"run": {"find": "x"}, "db": "a"}`. */
 import { type CommandCall, DefiniteError, type Json, type OpenClient } from '../../harness/index.ts'
 import { createCommandClient } from '../shared/commands.ts'
-import { Connection, defaultAccessConfig } from './connection.ts'
+import { builtInAccess, Connection } from './connection.ts'
 import type { Document, DriverError, DriverSession } from './driver.ts'
 
 interface Request {
@@ -27,8 +27,7 @@ export const openCommands: OpenClient<CommandCall> = async (context) => {
   const connect = async (name: string): Promise<Connection> => {
     const node = context.cluster.nodes.find((one) => one.name === name)
     if (node === undefined) throw new DefiniteError(`there is no node ${name}`)
-    if (!connections.has(name))
-      connections.set(name, await Connection.open(node, defaultAccessConfig))
+    if (!connections.has(name)) connections.set(name, await Connection.open(node, builtInAccess))
     return connections.get(name)!
   }
   const close = (): void => {

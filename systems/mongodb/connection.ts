@@ -18,12 +18,12 @@ import {
 export const PORT = 27017
 
 /** Where the test data is, and how to log in. */
-export interface MongoAccessConfig {
+export interface Access {
   readonly database: string
   readonly login?: { readonly username: string; readonly password: string }
 }
 
-export const defaultAccessConfig: MongoAccessConfig = { database: 'schism' }
+export const builtInAccess: Access = { database: 'schism' }
 
 const CONNECT_MS = 1000
 /** The shortest interval that the driver allows. */
@@ -45,10 +45,7 @@ export class Connection {
   }
 
   /** @throws if the server does not answer within a second, or refuses the login */
-  static async open(
-    node: ClusterNode,
-    { database, login }: MongoAccessConfig,
-  ): Promise<Connection> {
+  static async open(node: ClusterNode, { database, login }: Access): Promise<Connection> {
     const { host, port } = node.endpoint(PORT)
     const { MongoClient } = await driver.load()
     const client = new MongoClient(`mongodb://${isIPv6(host) ? `[${host}]` : host}:${port}`, {
@@ -83,13 +80,13 @@ export class Connection {
 /** Queries one server on a new connection. @throws errors prefixed with the server's name */
 export const queryServer = <T>(
   node: ClusterNode,
-  limits: TimeoutOptions & { readonly access?: MongoAccessConfig },
+  limits: TimeoutOptions & { readonly access?: Access },
   question: (connection: Connection) => T | Promise<T>,
 ): Promise<T> =>
   prefixErrorsWithNode(
     node,
     withConnection(
-      () => Connection.open(node, limits.access ?? defaultAccessConfig),
+      () => Connection.open(node, limits.access ?? builtInAccess),
       limits,
       async (connection) => question(connection),
     ),
@@ -104,7 +101,7 @@ const typesByPreference = {
 
 export type ReadPreference = keyof typeof typesByPreference
 
-export const matchesReadPreference = (
+export const isSuitable = (
   { type }: Pick<Connection, 'type'>,
   preference: ReadPreference,
 ): boolean => typesByPreference[preference].some((suitable) => suitable === type)
@@ -116,14 +113,14 @@ export const matchesReadPreference = (
 export const findServer = async (
   [first, ...others]: readonly ClusterNode[],
   preference: ReadPreference,
-  access: MongoAccessConfig,
+  access: Access,
 ): Promise<Connection> => {
   const reasons: string[] = []
   let isFound = false
   const attempt = async (node: ClusterNode): Promise<Connection> => {
     try {
       const connection = await Connection.open(node, access)
-      if (!isFound && matchesReadPreference(connection, preference)) {
+      if (!isFound && isSuitable(connection, preference)) {
         isFound = true
         return connection
       }

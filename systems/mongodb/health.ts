@@ -2,12 +2,7 @@
 import type { ClusterNode, WallTime } from '../../harness/index.ts'
 import { findPrimaries } from '../shared/health.ts'
 import { COLLECTIONS } from './clients.ts'
-import {
-  type Connection,
-  defaultAccessConfig,
-  type MongoAccessConfig,
-  queryServer,
-} from './connection.ts'
+import { type Access, builtInAccess, type Connection, queryServer } from './connection.ts'
 import { hostOf } from './nodes.ts'
 
 export const STATUS_MS = 1500
@@ -90,7 +85,7 @@ export const findReplicaSetPrimaries = (
 export const readWallTime = (
   node: ClusterNode,
   signal: AbortSignal,
-  access: MongoAccessConfig = defaultAccessConfig,
+  access: Access = builtInAccess,
 ): Promise<WallTime> =>
   queryServer(node, { limitMs: STATUS_MS, signal, access }, async (connection) => {
     const { localTime } = await connection.run<{ localTime: Date }>({ isMaster: 1 })

@@ -47,7 +47,7 @@ const shortenShutdown = ({ version }: Peer, parameter: string): readonly string[
   getMajorVersion(version) >= 5 ? setParameters({ [parameter]: 500 }) : []
 
 /** @param role the arguments that name the replica set, and its part in a sharded cluster */
-export const buildServerSpec = (
+export const specifyServer = (
   node: Peer,
   options: SystemOptions,
   role: readonly string[],
@@ -67,7 +67,7 @@ export const buildServerSpec = (
 })
 
 /** @param configServers the replica set with the cluster's metadata, as `NAME/HOST,HOST` */
-export const buildRouterSpec = (
+export const specifyRouter = (
   node: Peer,
   options: SystemOptions,
   configServers: string,

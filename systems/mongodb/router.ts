@@ -9,10 +9,10 @@ import {
 } from '../../harness/index.ts'
 import { createClient, type PerformCall } from '../shared/clients.ts'
 import {
+  type Access,
   type Connection,
   findServer,
-  type MongoAccessConfig,
-  matchesReadPreference,
+  isSuitable,
   type ReadPreference,
 } from './connection.ts'
 import type { Document, DriverSession } from './driver.ts'
@@ -40,7 +40,7 @@ export class Router {
   /** @param isSession whether the client serves the data type `session` */
   constructor(
     private readonly context: ClientContext,
-    private readonly access: MongoAccessConfig,
+    private readonly access: Access,
     private readonly isSession = false,
   ) {
     this.options = context.options as ClientOptions
@@ -130,7 +130,7 @@ export class Router {
   private async connect(preference: ReadPreference): Promise<Connection> {
     this.servedBy = undefined
     const known = this.connections.get(preference)
-    if (known !== undefined && matchesReadPreference(known, preference)) {
+    if (known !== undefined && isSuitable(known, preference)) {
       this.servedBy = known.node.name
       return known
     }

@@ -5,13 +5,7 @@
  */
 import type { Protocol, Target } from '../../harness/index.ts'
 import { createClients } from '../mongodb/clients.ts'
-import {
-  Connection,
-  defaultAccessConfig,
-  type MongoAccessConfig,
-  matchesReadPreference,
-  PORT,
-} from '../mongodb/connection.ts'
+import { type Access, builtInAccess, Connection, isSuitable, PORT } from '../mongodb/connection.ts'
 import { driver } from '../mongodb/driver.ts'
 import {
   createCollections,
@@ -23,16 +17,16 @@ import {
 import { type ClientOptions, claims, clientOptions } from '../mongodb/options.ts'
 import { type TimeoutOptions, withConnection } from '../shared/health.ts'
 
-export const readAccessConfig = ({
+export const accessOf = ({
   environment,
   argument,
   namespace,
-}: Pick<Target, 'environment' | 'argument' | 'namespace'>): MongoAccessConfig => {
+}: Pick<Target, 'environment' | 'argument' | 'namespace'>): Access => {
   const username = environment.MONGO_INITDB_ROOT_USERNAME || environment.MONGODB_ROOT_USER || 'root'
   const password =
     argument || environment.MONGO_INITDB_ROOT_PASSWORD || environment.MONGODB_ROOT_PASSWORD
   return {
-    database: namespace ?? defaultAccessConfig.database,
+    database: namespace ?? builtInAccess.database,
     ...(password && { login: { username, password } }),
   }
 }
@@ -42,10 +36,10 @@ const query = <T>(
   limits: TimeoutOptions,
   question: (connection: Connection) => Promise<T>,
 ): Promise<T> =>
-  withConnection(() => Connection.open(target.node, readAccessConfig(target)), limits, question)
+  withConnection(() => Connection.open(target.node, accessOf(target)), limits, question)
 
 const prepare = async (connection: Connection): Promise<void> => {
-  if (matchesReadPreference(connection, 'primary')) return createCollections(connection)
+  if (isSuitable(connection, 'primary')) return createCollections(connection)
   if (connection.type === 'RSArbiter') return
   if (connection.type === 'RSGhost')
     throw new Error(
@@ -67,13 +61,13 @@ export default {
   argument: { name: 'PASSWORD', required: false, isSecret: true },
   drivers: [driver],
   options: clientOptions,
-  clients: createClients<Target>(readAccessConfig),
+  clients: createClients<Target>(accessOf),
   claims: (options) => claims(options as ClientOptions),
   ready: (target, signal) => query(target, { limitMs: SET_UP_MS, signal }, prepare),
   refusal: /Authentication failed|requires authentication/,
   removeData: (target) =>
     query(target, { limitMs: SET_UP_MS }, async (connection) => {
-      if (matchesReadPreference(connection, 'primary'))
+      if (isSuitable(connection, 'primary'))
         await connection.run({ dropDatabase: 1 }, target.namespace!)
     }),
   isPrimary: (target, signal) =>
@@ -82,5 +76,5 @@ export default {
       { limitMs: STATUS_MS, signal },
       async ({ type }) => type === 'RSPrimary' || type === 'Standalone',
     ),
-  wallTime: (target, signal) => readWallTime(target.node, signal, readAccessConfig(target)),
+  wallTime: (target, signal) => readWallTime(target.node, signal, accessOf(target)),
 } satisfies Protocol

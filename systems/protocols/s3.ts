@@ -3,7 +3,7 @@
  * `--client s3:KEY:SECRET[:REGION]`, or from the variables of Amazon's tools or of MinIO. Without one, requests are not signed.
  */
 import { type Claim, type Protocol, type Target, UsageError } from '../../harness/index.ts'
-import type { S3AccessConfig } from '../s3/shared/bucket.ts'
+import type { Access } from '../s3/shared/bucket.ts'
 import { deriveClaims } from '../s3/shared/claims.ts'
 import { createClients } from '../s3/shared/clients.ts'
 import { checkNode, removeBuckets } from '../s3/shared/health.ts'
@@ -14,11 +14,7 @@ import { readHttpDate } from '../shared/http.ts'
 const PORT = 9000
 
 /** @throws UsageError if the argument is incomplete */
-const findAccess = ({
-  argument,
-  environment: env,
-  namespace = 'schism',
-}: Target): S3AccessConfig => {
+const findAccess = ({ argument, environment: env, namespace = 'schism' }: Target): Access => {
   const [key, secret, region = env.AWS_REGION ?? 'us-east-1'] =
     argument !== ''
       ? argument.split(':')

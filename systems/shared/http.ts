@@ -9,7 +9,7 @@ const CONNECT_LIMIT_MS = 500
 /** The keep-alive timeout. It is long so that the connection stays open between operations. */
 const KEEP_ALIVE_MS = 600_000
 
-export interface HttpReply {
+export interface HttpAnswer {
   readonly status: number
   readonly body: string
   readonly headers: Dispatcher.ResponseData['headers']
@@ -37,7 +37,7 @@ export class HttpConnection {
     path: string,
     content: unknown,
     signal: AbortSignal,
-  ): Promise<HttpReply> {
+  ): Promise<HttpAnswer> {
     return this.send({
       method,
       path,
@@ -49,7 +49,7 @@ export class HttpConnection {
   }
 
   /** Sends one request with any headers and body. @throws whatever the connection throws */
-  async send(request: Dispatcher.RequestOptions): Promise<HttpReply> {
+  async send(request: Dispatcher.RequestOptions): Promise<HttpAnswer> {
     const { statusCode, body, headers } = await this.http.request(request)
     return { status: statusCode, body: await body.text(), headers }
   }

@@ -5,7 +5,7 @@
 import { type Cluster, defineSystem, type Member, type Peer } from '../../../harness/index.ts'
 import { createClients } from '../clients.ts'
 import { openCommands } from '../commands.ts'
-import { type Connection, defaultAccessConfig, queryServer } from '../connection.ts'
+import { builtInAccess, type Connection, queryServer } from '../connection.ts'
 import { driver } from '../driver.ts'
 import {
   createCollections,
@@ -15,7 +15,7 @@ import {
   SET_UP_MS,
   writeProbe,
 } from '../health.ts'
-import { buildRouterSpec, buildServerSpec, hostOf, releases, systemOptions } from '../nodes.ts'
+import { hostOf, releases, specifyRouter, specifyServer, systemOptions } from '../nodes.ts'
 import { claims, commandsClaim } from '../options.ts'
 
 /** The role of a server is the name of its replica set. */
@@ -79,8 +79,8 @@ export default defineSystem({
   members,
   spec: (node, peers, options) =>
     node.role === ROUTER
-      ? buildRouterSpec(node, options, addressReplicaSet(peers, CONFIG))
-      : buildServerSpec(node, options, [
+      ? specifyRouter(node, options, addressReplicaSet(peers, CONFIG))
+      : specifyServer(node, options, [
           `--replSet=${node.role}`,
           node.role === CONFIG ? '--configsvr' : '--shardsvr',
         ]),
@@ -93,6 +93,6 @@ export default defineSystem({
   primaries: ({ nodes }, signal) => findReplicaSetPrimaries(withRole(nodes, SHARDS[0]), signal),
   wallTime: (node, _, signal) => readWallTime(node, signal),
   drivers: [driver],
-  clients: { ...createClients(() => defaultAccessConfig), commands: openCommands },
+  clients: { ...createClients(() => builtInAccess), commands: openCommands },
   claims: (options) => ({ ...claims(options), commands: commandsClaim }),
 })

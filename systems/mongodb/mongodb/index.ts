@@ -3,7 +3,7 @@ import { defineSystem } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
 import { createClients } from '../clients.ts'
 import { openCommands } from '../commands.ts'
-import { defaultAccessConfig, queryServer } from '../connection.ts'
+import { builtInAccess, queryServer } from '../connection.ts'
 import { driver } from '../driver.ts'
 import {
   createCollections,
@@ -13,7 +13,7 @@ import {
   SET_UP_MS,
   writeProbe,
 } from '../health.ts'
-import { buildServerSpec, releases, systemOptions } from '../nodes.ts'
+import { releases, specifyServer, systemOptions } from '../nodes.ts'
 import { claims, commandsClaim } from '../options.ts'
 import { membership } from './membership.ts'
 import { upgrades } from './upgrades.ts'
@@ -27,7 +27,7 @@ export default defineSystem({
   sizes: { default: 3, allowed: [1, 3, 5] },
   options: systemOptions,
   members: servers('m'),
-  spec: (node, _, options) => buildServerSpec(node, options, [`--replSet=${REPLICA_SET}`]),
+  spec: (node, _, options) => specifyServer(node, options, [`--replSet=${REPLICA_SET}`]),
   hasAllInDataFolder: true,
   async ready({ nodes }, signal) {
     const primary = await formReplicaSet(REPLICA_SET, nodes, signal)
@@ -41,6 +41,6 @@ export default defineSystem({
   wallTime: (node, _, signal) => readWallTime(node, signal),
   membership,
   drivers: [driver],
-  clients: { ...createClients(() => defaultAccessConfig), commands: openCommands },
+  clients: { ...createClients(() => builtInAccess), commands: openCommands },
   claims: (options) => ({ ...claims(options), commands: commandsClaim }),
 })

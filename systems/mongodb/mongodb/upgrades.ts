@@ -1,7 +1,7 @@
 /** Upgrades of a replica set. A release starts only on data whose feature compatibility version is its own or the one before. */
 import type { Cluster, Upgrades } from '../../../harness/index.ts'
 import { withConnection } from '../../shared/health.ts'
-import { defaultAccessConfig, findServer } from '../connection.ts'
+import { builtInAccess, findServer } from '../connection.ts'
 import { SET_UP_MS } from '../health.ts'
 import { getMajorVersion } from '../nodes.ts'
 
@@ -11,7 +11,7 @@ const PAUSE_MS = 500
 
 const enableFeatures = ({ nodes }: Cluster): Promise<void> =>
   withConnection(
-    () => findServer(nodes, 'primary', defaultAccessConfig),
+    () => findServer(nodes, 'primary', builtInAccess),
     { limitMs: SET_UP_MS },
     async (connection) => {
       const { version } = await connection.run<{ version: string }>({ buildInfo: 1 })

@@ -10,7 +10,7 @@ import {
 import { listErrorReasons } from '../../../results/outcome.ts'
 import { Segment } from './segment.ts'
 import { executeStatement } from './statements.ts'
-import { highestQuorumValue, type LogRecord, lastValidLsn } from './volume.ts'
+import { type LogRecord, lastValidLsn, reachedByQuorum } from './volume.ts'
 
 /** The length of each run in seconds, long enough for a few faults. */
 const TIME_LIMIT_S = 5
@@ -86,8 +86,8 @@ test('lastValidLsn maps an annulled LSN to the last LSN before the annulled rang
 })
 
 test('the LSN that a quorum of four has reached is the fourth-highest one reported', () => {
-  expect(highestQuorumValue(4, [1, 9, 3, 7, 5])).toBe(3)
-  expect(highestQuorumValue(4, [1, 9, 3])).toBe(-1)
+  expect(reachedByQuorum(4, [1, 9, 3, 7, 5])).toBe(3)
+  expect(reachedByQuorum(4, [1, 9, 3])).toBe(-1)
 })
 
 test('a transaction reads its own writes', () => {

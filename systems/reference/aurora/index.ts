@@ -4,7 +4,7 @@
  */
 import type { Cluster, Json, Member, MultiRegisterCall } from '../../../harness/index.ts'
 import {
-  fetchStatuses,
+  askStatuses,
   findLeaders,
   openRegisterWithLocalReads,
   openSet,
@@ -37,7 +37,7 @@ const members = (nodes: number): readonly Member[] => [
 ]
 
 const ready = async (cluster: Cluster): Promise<void> => {
-  const answers = await fetchStatuses(cluster)
+  const answers = await askStatuses(cluster)
   const writers = answers.filter(({ leads }) => leads === true).length
   const joining = answers.filter(({ member }) => member === false).length
   if (writers !== 1 || joining > 0)

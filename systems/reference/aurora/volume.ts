@@ -74,5 +74,5 @@ export const lastValidLsn = (lsn: number, truncations: readonly AnnulledRange[])
 export const getZone = (name: string): string => name.replace('db-', '').charAt(0)
 
 /** The highest value that at least `quorum` of the values have reached, or -1 if there are too few values. */
-export const highestQuorumValue = (quorum: number, values: readonly number[]): number =>
+export const reachedByQuorum = (quorum: number, values: readonly number[]): number =>
   [...values].sort((a, b) => b - a)[quorum - 1] ?? -1

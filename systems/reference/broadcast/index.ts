@@ -1,6 +1,6 @@
 /** Broadcast protocols, from best-effort to total order. */
 import type { BroadcastCall, Cluster } from '../../../harness/index.ts'
-import { fetchStatuses } from '../shared/client.ts'
+import { askStatuses } from '../shared/client.ts'
 import { connectedClient } from '../shared/connection.ts'
 import { defineReferenceSystem } from '../shared/system.ts'
 import { bugs } from './bugs.ts'
@@ -19,7 +19,7 @@ const says =
   'total (Hadzilacos and Toueg 1994, sections 3 and 4)'
 
 const ready = async (cluster: Cluster): Promise<void> => {
-  const joining = (await fetchStatuses(cluster)).filter(({ member }) => member !== true).length
+  const joining = (await askStatuses(cluster)).filter(({ member }) => member !== true).length
   if (joining > 0) throw new Error(`${joining} nodes are still joining`)
 }
 

@@ -2,7 +2,7 @@
 
 import type { Cluster } from '../../../harness/index.ts'
 import {
-  fetchStatuses,
+  askStatuses,
   findLeaders,
   openRegister,
   openRegisterWithLocalReads,
@@ -29,8 +29,8 @@ const claim = {
 
 const ready = async (cluster: Cluster): Promise<void> => {
   const [master, ...servers] = cluster.nodes
-  await fetchStatuses(cluster, [master!])
-  const answers = await fetchStatuses(cluster, servers)
+  await askStatuses(cluster, [master!])
+  const answers = await askStatuses(cluster, servers)
   const heads = answers.filter(({ leads }) => leads === true)
   const epochs = new Set(answers.map(({ epoch }) => epoch))
   const length = heads[0]?.length ?? 0

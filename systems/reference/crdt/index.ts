@@ -1,7 +1,7 @@
 /** A store of conflict-free replicated data types. */
 
 import type { Body, Client, ClientContext, CrdtCall } from '../../../harness/index.ts'
-import { fetchStatuses } from '../shared/client.ts'
+import { askStatuses } from '../shared/client.ts'
 import { connectedClient } from '../shared/connection.ts'
 import { defineReferenceSystem } from '../shared/system.ts'
 import { tuningOption } from '../shared/tuning.ts'
@@ -54,7 +54,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   // One disk may be lost, because an update is acknowledged only when two nodes have it.
   spareDisks: 1,
   program: (world, options) => new CrdtNode(world, options.bug, options['kept-changes']),
-  ready: async (cluster) => void (await fetchStatuses(cluster)),
+  ready: async (cluster) => void (await askStatuses(cluster)),
   clients: { crdt: openCrdt },
   claims: (options) => ({
     crdt: {

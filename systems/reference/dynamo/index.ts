@@ -7,7 +7,7 @@ import type {
   RemovableSetCall,
   SetCall,
 } from '../../../harness/index.ts'
-import { fetchStatuses } from '../shared/client.ts'
+import { askStatuses } from '../shared/client.ts'
 import { connectedClient } from '../shared/connection.ts'
 import { defineReferenceSystem } from '../shared/system.ts'
 import { bugs } from './bugs.ts'
@@ -74,7 +74,7 @@ const sloppy = {
 } as const
 
 const ready = async (cluster: Cluster): Promise<void> => {
-  const answers = await fetchStatuses(cluster)
+  const answers = await askStatuses(cluster)
   const waiting = answers.filter(({ member, hints }) => member !== true || hints !== 0).length
   if (waiting > 0) throw new Error(`${waiting} nodes are joining, or keep hinted writes`)
 }

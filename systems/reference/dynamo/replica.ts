@@ -16,7 +16,7 @@ import {
 
 /** Tombstones are kept for longer than any node stays unreachable, ms. */
 const TOMBSTONE_MS = 3_600_000
-/** How long tombstones are kept under the seeded bug DY6, which forgets them too early, ms. */
+/** DY6 keeps them for this time, ms. */
 const SHORT_TOMBSTONE_MS = 300
 
 export class Replica {

@@ -1,12 +1,7 @@
 /** Fault-tolerant virtual machines: two hosts and a shared storage. */
 
 import type { Cluster } from '../../../harness/index.ts'
-import {
-  fetchStatuses,
-  findLeaders,
-  openRegisterWithLocalReads,
-  openSet,
-} from '../shared/client.ts'
+import { askStatuses, findLeaders, openRegisterWithLocalReads, openSet } from '../shared/client.ts'
 import { openLock } from '../shared/lock-client.ts'
 import {
   defineReferenceSystem,
@@ -27,7 +22,7 @@ const claim = {
 } as const
 
 const ready = async (cluster: Cluster): Promise<void> => {
-  const hosts = (await fetchStatuses(cluster)).filter(({ role }) => role !== undefined)
+  const hosts = (await askStatuses(cluster)).filter(({ role }) => role !== undefined)
   const unready = hosts.filter((host) => host.isReady !== true).map(({ role }) => String(role))
   if (unready.length > 0) throw new Error(`not ready: ${unready.join(', ')}`)
 }

@@ -7,12 +7,7 @@ import {
 } from '../../../harness/index.ts'
 import { requireLeaders } from '../shared/client.ts'
 import { connectedClient } from '../shared/connection.ts'
-import {
-  declareInternalNodes,
-  defineReferenceSystem,
-  namesWithRole,
-  servers,
-} from '../shared/system.ts'
+import { declareBackEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
 import { tuningOption } from '../shared/tuning.ts'
 import { bugs } from './bugs.ts'
 import { FileServer } from './file-server.ts'
@@ -38,7 +33,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   spareDisks: 0,
   sizes: { default: 6, allowed: [5, 6] },
   options: { 'log-records': tuningOption('records in the circular log of a file server', 8, 3) },
-  members: (nodes) => [...servers(nodes - 3), ...declareInternalNodes('p', 'petal', 3)],
+  members: (nodes) => [...servers(nodes - 3), ...declareBackEnds('p', 'petal', 3)],
   program: (world, { bug, 'log-records': logRecords }, { role }, peers) =>
     role === 'petal'
       ? new PetalServer(world, namesWithRole(peers, 'petal'), bug)

@@ -1,7 +1,7 @@
 /** State machine replication with Lamport clocks. */
 
 import type { Cluster } from '../../../harness/index.ts'
-import { fetchStatuses, openRegister, openSet } from '../shared/client.ts'
+import { askStatuses, openRegister, openSet } from '../shared/client.ts'
 import { openLock } from '../shared/lock-client.ts'
 import { defineReferenceSystem, snapshotOption, toLogOptions } from '../shared/system.ts'
 import { batchOption } from '../shared/tuning.ts'
@@ -22,7 +22,7 @@ const lock = {
 } as const
 
 const ready = async (cluster: Cluster): Promise<void> => {
-  const behind = (await fetchStatuses(cluster)).filter((answer) => answer.behind !== 0).length
+  const behind = (await askStatuses(cluster)).filter((answer) => answer.behind !== 0).length
   if (behind > 0) throw new Error(`${behind} nodes have requests that are not executed`)
 }
 

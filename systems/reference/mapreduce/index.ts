@@ -1,12 +1,7 @@
 /** MapReduce: three replicas of the coordinator, and workers. */
 import type { JobCall } from '../../../harness/index.ts'
 import { findLeaders, forwardingClient, requireLeaders } from '../shared/client.ts'
-import {
-  declareInternalNodes,
-  defineReferenceSystem,
-  namesWithRole,
-  servers,
-} from '../shared/system.ts'
+import { declareBackEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { Coordinator } from './coordinator.ts'
 import { Worker } from './worker.ts'
@@ -17,7 +12,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   spareDisks: 0,
   sizes: { default: 6, allowed: [5, 6] },
   options: {},
-  members: (nodes) => [...servers(3), ...declareInternalNodes('w', 'worker', nodes - 3)],
+  members: (nodes) => [...servers(3), ...declareBackEnds('w', 'worker', nodes - 3)],
   program: (world, { bug }, { role }, peers) =>
     new (role === 'worker' ? Worker : Coordinator)(world, namesWithRole(peers, 'server'), bug),
   ready: requireLeaders(1),

@@ -1,7 +1,7 @@
 /** Multi-Paxos: a replicated log. */
 
 import type { Cluster } from '../../../harness/index.ts'
-import { fetchStatuses, findLeaders, openLeader, openRegister, openSet } from '../shared/client.ts'
+import { askStatuses, findLeaders, openLeader, openRegister, openSet } from '../shared/client.ts'
 import {
   defineReferenceSystem,
   electionOption,
@@ -13,7 +13,7 @@ import { bugs } from './bugs.ts'
 import { PaxosNode } from './node.ts'
 
 const ready = async (cluster: Cluster): Promise<void> => {
-  const answers = await fetchStatuses(cluster)
+  const answers = await askStatuses(cluster)
   const leaders = answers.filter(({ leads }) => leads === true)
   const ballots = new Set(answers.map(({ term }) => term))
   if (leaders.length === 0 || ballots.size !== 1)

@@ -4,7 +4,7 @@
  */
 
 import type { Cluster } from '../../../harness/index.ts'
-import { fetchStatuses, findLeaders, openRegister, openSet } from '../shared/client.ts'
+import { askStatuses, findLeaders, openRegister, openSet } from '../shared/client.ts'
 import {
   defineReferenceSystem,
   namesWithRole,
@@ -23,7 +23,7 @@ const claim = {
 } as const
 
 const ready = async (cluster: Cluster): Promise<void> => {
-  const [, ...answers] = await fetchStatuses(cluster)
+  const [, ...answers] = await askStatuses(cluster)
   const primaries = answers.filter(({ leads }) => leads === true)
   const views = new Set(answers.map(({ view }) => view))
   if (primaries.length !== 1 || views.size !== 1 || typeof primaries[0]!.backup !== 'string')

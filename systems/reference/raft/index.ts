@@ -2,10 +2,10 @@
 
 import type { Body, MembershipProtocol, Messages } from '../../../harness/index.ts'
 import {
+  askOnce,
   findLeaders,
   openRegister,
   openSet,
-  requestOnce,
   requireSingleLeader,
 } from '../shared/client.ts'
 import {
@@ -46,12 +46,10 @@ const ask = async (
   body: Body,
   signal: AbortSignal,
 ): Promise<Body> => {
-  const first = await requestOnce(messages, name, body, signal, ANSWER_MS)
+  const first = await askOnce(messages, name, body, signal, ANSWER_MS)
   const { leader } = first
   const answer =
-    typeof leader === 'string'
-      ? await requestOnce(messages, leader, body, signal, ANSWER_MS)
-      : first
+    typeof leader === 'string' ? await askOnce(messages, leader, body, signal, ANSWER_MS) : first
   if (answer.type === 'error') throw new Error(String(answer.text))
   return answer
 }

@@ -9,7 +9,7 @@ import type { Request } from '../shared/store.ts'
 import { type Answer, runConcurrently, startTask, type Task, Tasks } from '../shared/tasks.ts'
 import { fnv1a } from '../shared/world.ts'
 import type { Bug } from './bugs.ts'
-import { SINGLE_OUTCOME_INVARIANT, type StepCounts } from './participant.ts'
+import { ONE_OUTCOME, type StepCounts } from './participant.ts'
 
 interface LogRecord {
   readonly key: Key
@@ -69,8 +69,7 @@ export class Coordinator implements Program {
     this.sagas.set(key, record)
     this.world.storage.append('sagas', record)
     yield* this.tasks.sync()
-    if (state !== 'running')
-      this.world.assert.cluster.unique(SINGLE_OUTCOME_INVARIANT, String(key), state)
+    if (state !== 'running') this.world.assert.cluster.unique(ONE_OUTCOME, String(key), state)
   }
 
   private *execute(key: Key, refusedAt: number | null): Task {

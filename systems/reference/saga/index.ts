@@ -1,12 +1,7 @@
 /** Orchestrated sagas: coordinators, and three services that each do one step. */
 import type { SagaCall } from '../../../harness/index.ts'
 import { forwardingClient, requireLeaders } from '../shared/client.ts'
-import {
-  declareInternalNodes,
-  defineReferenceSystem,
-  namesWithRole,
-  servers,
-} from '../shared/system.ts'
+import { declareBackEnds, defineReferenceSystem, namesWithRole, servers } from '../shared/system.ts'
 import { bugs } from './bugs.ts'
 import { Coordinator } from './coordinator.ts'
 import { Participant } from './participant.ts'
@@ -17,7 +12,7 @@ export default defineReferenceSystem(import.meta.filename, bugs, {
   spareDisks: 0,
   sizes: { default: 4, allowed: [4, 5] },
   options: {},
-  members: (nodes) => [...servers(nodes - 3), ...declareInternalNodes('s', 'service', 3)],
+  members: (nodes) => [...servers(nodes - 3), ...declareBackEnds('s', 'service', 3)],
   program: (world, { bug }, { role }, peers) =>
     role === 'service'
       ? new Participant(world, bug)

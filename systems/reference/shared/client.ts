@@ -90,18 +90,18 @@ export const findLeaders = (cluster: Cluster, signal: AbortSignal): Promise<read
   )
 
 /** Fetches the status of the given nodes, by default of all. @throws when a node does not answer */
-export const fetchStatuses = (cluster: Cluster, nodes = cluster.nodes): Promise<readonly Body[]> =>
+export const askStatuses = (cluster: Cluster, nodes = cluster.nodes): Promise<readonly Body[]> =>
   Promise.all(nodes.map(({ name }) => askStatus(cluster, name)))
 
 const askStatus = (
   { messages }: Cluster,
   node: string,
   signal: AbortSignal = new AbortController().signal,
-): Promise<Body> => requestOnce(messages!, node, { type: 'status' }, signal, ANSWER_MS)
+): Promise<Body> => askOnce(messages!, node, { type: 'status' }, signal, ANSWER_MS)
 
 /** Readiness check: throws unless all nodes answer, exactly one server is leader, and all servers are in the same term. */
 export const requireSingleLeader = async (cluster: Cluster): Promise<void> => {
-  const answers = await fetchStatuses(cluster)
+  const answers = await askStatuses(cluster)
   const servers = answers.filter((_, n) => cluster.nodes[n]!.serves)
   const leaders = servers.filter(({ leads }) => leads === true)
   const terms = new Set(servers.map(({ term }) => term))
@@ -110,7 +110,7 @@ export const requireSingleLeader = async (cluster: Cluster): Promise<void> => {
 }
 
 /** Sends one request on a new connection, then closes the connection. */
-export const requestOnce = async (
+export const askOnce = async (
   messages: Messages,
   node: string,
   body: Body,
@@ -188,7 +188,7 @@ export class RetryingClient<C extends { readonly f: string } = StoreCommand> {
 export const requireLeaders =
   (count: number) =>
   async (cluster: Cluster): Promise<void> => {
-    const answers = await fetchStatuses(cluster)
+    const answers = await askStatuses(cluster)
     const leaders = answers.filter(({ leads }) => leads === true).length
     const unready = cluster.nodes.filter((_, nth) => answers[nth]!.isReady === false)
     if (leaders !== count) throw new Error(`${leaders} leaders`)

@@ -85,7 +85,7 @@ export interface StateMachine<Command, Result> {
   restore(snapshot: unknown): void
 }
 
-export class DurableStateMachine<Entry, Result> {
+export class LoggedMachine<Entry, Result> {
   readonly log: SnapshotLog<Entry>
   applied: number
   /** The index of the last entry that is synced to disk. */

@@ -122,5 +122,5 @@ export const electionOption = {
 } as const satisfies Option
 
 /** Declares `count` nodes named `<prefix>1`, `<prefix>2`, … that have the given role and no clients of their own. */
-export const declareInternalNodes = (prefix: string, role: string, count: number) =>
+export const declareBackEnds = (prefix: string, role: string, count: number) =>
   serversNamed(prefix)(count).map(({ name }) => ({ name, role, serves: false }))

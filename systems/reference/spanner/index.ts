@@ -1,7 +1,7 @@
 /** A Spanner-style database: replicated groups on several servers, and transactions that span them. */
 
 import type { Cluster } from '../../../harness/index.ts'
-import { fetchStatuses, findLeaders } from '../shared/client.ts'
+import { askStatuses, findLeaders } from '../shared/client.ts'
 import { defineReferenceSystem, snapshotOption, toLogOptions } from '../shared/system.ts'
 import { transactionClients } from '../shared/transactions/clients.ts'
 import { bugs } from './bugs.ts'
@@ -22,7 +22,7 @@ const linearizable = { ...strict, model: 'linearizable' } as const
 const { predicate, set, ...clients } = transactionClients()
 
 const ready = async (cluster: Cluster): Promise<void> => {
-  const led = (await fetchStatuses(cluster)).flatMap((answer) => answer.led as readonly string[])
+  const led = (await askStatuses(cluster)).flatMap((answer) => answer.led as readonly string[])
   if (led.length !== groups.length || new Set(led).size !== groups.length)
     throw new Error(`of ${groups.length} groups these have a leader: ${led.join(', ') || 'none'}`)
 }

@@ -52,7 +52,7 @@ export type ShardRequest =
   /** Validates the reads of a read-only transaction, and ends the transaction at this shard. */
   | { readonly f: 'confirm'; readonly part: TransactionPart }
 
-export interface RepliesByCommand {
+export interface Answers {
   readonly prepare: { readonly prepared: boolean }
   readonly decide: { readonly outcome: Outcome }
   readonly finish: Readonly<Record<string, never>>
@@ -69,5 +69,5 @@ export interface FetchResult {
   readonly seen: readonly ReadVersion[]
 }
 
-export type Answer = RepliesByCommand[keyof RepliesByCommand]
-export type Result = RepliesByCommand[Command['f']]
+export type Answer = Answers[keyof Answers]
+export type Result = Answers[Command['f']]

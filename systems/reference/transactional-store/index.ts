@@ -1,7 +1,7 @@
 /** Transactions over shards, with three kinds of concurrency control. */
 
 import type { Claim, Cluster } from '../../../harness/index.ts'
-import { fetchStatuses, findLeaders } from '../shared/client.ts'
+import { askStatuses, findLeaders } from '../shared/client.ts'
 import { defineReferenceSystem, snapshotOption, toElectionOptions } from '../shared/system.ts'
 import { transactionClients } from '../shared/transactions/clients.ts'
 import { bugs } from './bugs.ts'
@@ -28,7 +28,7 @@ const guarantees: Readonly<Record<Control, Omit<Claim, 'progressMs'>>> = {
 }
 
 const ready = async (cluster: Cluster): Promise<void> => {
-  const served = (await fetchStatuses(cluster)).flatMap(({ serves }) => serves as string[])
+  const served = (await askStatuses(cluster)).flatMap(({ serves }) => serves as string[])
   const all = cluster.nodes.map(({ name }) => name)
   if (served.sort().join() !== all.sort().join())
     throw new Error(`${served.length} of ${all.length} shards are served`)

@@ -4,7 +4,7 @@
  */
 import type { Body, Message, World } from '../../../harness/index.ts'
 import { randomRequestId } from '../shared/world.ts'
-import type { Answer, RepliesByCommand, ShardRequest } from './commands.ts'
+import type { Answer, Answers, ShardRequest } from './commands.ts'
 
 /** Exponential backoff: the retry interval starts at `first` and doubles up to `last`, ms. */
 const RETRY_MS = { first: 40, last: 320 }
@@ -41,7 +41,7 @@ export class ShardClient {
   ask<Q extends ShardRequest>(
     shard: string,
     question: Q,
-    answered: (answer: RepliesByCommand[Q['f']]) => void,
+    answered: (answer: Answers[Q['f']]) => void,
   ): () => void {
     const call = ++this.lastCall
     this.open.set(call, {

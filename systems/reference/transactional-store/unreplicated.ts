@@ -1,7 +1,7 @@
 /** The log of a shard on this node, replicated or not. */
 import type { Storage } from '../../../harness/index.ts'
 import type { Completion } from '../raft/interfaces.ts'
-import { DurableStateMachine, type StateMachine } from '../shared/logged-machine.ts'
+import { LoggedMachine, type StateMachine } from '../shared/logged-machine.ts'
 
 /** The log interface that a shard needs. `RaftNode` also implements it. */
 export interface ShardLog<Command, Result> {
@@ -19,7 +19,7 @@ export interface ShardLog<Command, Result> {
  */
 export class UnreplicatedLog<Command, Result> implements ShardLog<Command, Result> {
   readonly knownLeader = null
-  private readonly machine: DurableStateMachine<Command, Result>
+  private readonly machine: LoggedMachine<Command, Result>
   private readonly waiting = new Map<number, Completion<Result>>()
 
   constructor(
@@ -27,7 +27,7 @@ export class UnreplicatedLog<Command, Result> implements ShardLog<Command, Resul
     machine: StateMachine<Command, Result>,
     private readonly snapshotAfter: number,
   ) {
-    this.machine = new DurableStateMachine(storage, machine, (index, result) => {
+    this.machine = new LoggedMachine(storage, machine, (index, result) => {
       const completion = this.waiting.get(index)
       this.waiting.delete(index)
       completion?.done(result)

@@ -5,12 +5,12 @@
 import { type Claim, defineSystem, type Options } from '../../../harness/index.ts'
 import { servers } from '../../shared/nodes.ts'
 import { createClients } from '../shared/clients.ts'
-import { checkCluster, createAccessConfig } from '../shared/health.ts'
+import { accessAt, checkCluster } from '../shared/health.ts'
 import { s3Options } from '../shared/options.ts'
 import { aws4 } from '../shared/signature.ts'
 import { formCluster, S3_PORT, spec } from './nodes.ts'
 
-const access = createAccessConfig(S3_PORT)
+const access = accessAt(S3_PORT)
 const { register: _, ...clients } = createClients(() => access)
 const { reads, sets, writes, bytes } = s3Options
 

@@ -4,12 +4,12 @@ import { readHttpDate } from '../../shared/http.ts'
 import { DATA_FOLDER, servers } from '../../shared/nodes.ts'
 import { deriveClaims } from '../shared/claims.ts'
 import { createClients } from '../shared/clients.ts'
-import { checkAgreement, checkCluster, createAccessConfig, login } from '../shared/health.ts'
+import { accessAt, checkAgreement, checkCluster, login } from '../shared/health.ts'
 import { s3Options } from '../shared/options.ts'
 import { aws4 } from '../shared/signature.ts'
 
 const PORT = 9000
-const access = createAccessConfig(PORT)
+const access = accessAt(PORT)
 
 /** MinIO does not promise linearizability, and does not have it: a write that timed out may appear and vanish again. */
 const claim: Claim = {

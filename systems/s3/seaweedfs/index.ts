@@ -6,13 +6,13 @@ import { HttpConnection, readHttpDate } from '../../shared/http.ts'
 import { servers } from '../../shared/nodes.ts'
 import { deriveClaims } from '../shared/claims.ts'
 import { createClients } from '../shared/clients.ts'
-import { checkCluster, createAccessConfig } from '../shared/health.ts'
+import { accessAt, checkCluster } from '../shared/health.ts'
 import { s3Options } from '../shared/options.ts'
 import { aws4 } from '../shared/signature.ts'
 import { getMasterPort, S3_PORT, spec, store } from './nodes.ts'
 
 const STATUS_LIMIT_MS = 700
-const access = createAccessConfig(S3_PORT)
+const access = accessAt(S3_PORT)
 
 const objects: Claim = {
   model: 'linearizable',

@@ -5,13 +5,13 @@
 import { stringify } from 'node:querystring'
 import { type ClusterNode, DefiniteError, MalformedAnswer } from '../../../harness/index.ts'
 import { getErrorMessage, parseInteger } from '../../shared/clients.ts'
-import { HttpConnection, type HttpReply } from '../../shared/http.ts'
+import { type HttpAnswer, HttpConnection } from '../../shared/http.ts'
 import { hasCode, isConditionFalse, S3Error } from './errors.ts'
 import { type Login, signRequest } from './signature.ts'
 import { type Element, findRoot, findText, listElements, requireRoot, requireText } from './xml.ts'
 
 /** How to reach the S3 API of a node. */
-export interface S3AccessConfig {
+export interface Access {
   readonly port: number
   /** Absent: requests are not signed. */
   readonly login?: Login
@@ -22,7 +22,7 @@ export interface S3AccessConfig {
 export type Condition = { readonly 'if-match'?: string; readonly 'if-none-match'?: '*' }
 
 /** An object, a version or a delete marker in a listing. A delete marker has no size. */
-export interface ListingEntry {
+export interface Listed {
   readonly key: string
   readonly size?: number
   readonly version?: string | undefined
@@ -30,7 +30,7 @@ export interface ListingEntry {
 }
 
 /** The result of a write. */
-export interface ObjectWriteResult {
+export interface Written {
   readonly etag: string
   readonly hasVersion: boolean
 }
@@ -51,7 +51,7 @@ export class Bucket {
 
   constructor(
     node: Pick<ClusterNode, 'endpoint'>,
-    private readonly access: S3AccessConfig,
+    private readonly access: Access,
     readonly isVersioned: boolean,
   ) {
     const endpoint = node.endpoint(access.port)
@@ -66,7 +66,7 @@ export class Bucket {
     key: string,
     { query, headers: given, body = '' }: Request,
     signal: AbortSignal,
-  ): Promise<HttpReply> {
+  ): Promise<HttpAnswer> {
     const { login } = this.access
     const resource = key === '' ? `/${this.name}` : `/${this.name}/${key}`
     const path = query === undefined ? resource : `${resource}?${stringify(query)}`
@@ -99,12 +99,7 @@ export class Bucket {
     }
   }
 
-  async put(
-    key: string,
-    body: string,
-    headers: Condition,
-    signal: AbortSignal,
-  ): Promise<ObjectWriteResult> {
+  async put(key: string, body: string, headers: Condition, signal: AbortSignal): Promise<Written> {
     const answer = await this.send('PUT', key, { headers, body }, signal)
     return { etag: requireEtag(answer), hasVersion: hasVersion(answer) }
   }
@@ -115,7 +110,7 @@ export class Bucket {
     content: string,
     headers: Condition,
     signal: AbortSignal,
-  ): Promise<ObjectWriteResult> {
+  ): Promise<Written> {
     const { query, body } = await this.uploadParts(key, content, signal).catch((cause: unknown) => {
       throw new DefiniteError(`before the completion: ${getErrorMessage(cause)}`, { cause })
     })
@@ -154,9 +149,9 @@ export class Bucket {
     prefix: string,
     pageSize: number,
     signal: AbortSignal,
-  ): Promise<readonly ListingEntry[]> {
+  ): Promise<readonly Listed[]> {
     const { parameters, root, entries, findNextPage } = listings[what]
-    const all: ListingEntry[] = []
+    const all: Listed[] = []
     const pages = new Set<string>()
     for (let page = {}; ; ) {
       const query = { ...parameters, ...page, prefix, 'max-keys': String(pageSize) }
@@ -208,10 +203,10 @@ const listings = {
   },
 }
 
-const requireEtag = ({ headers: { etag } }: HttpReply): string => {
+const requireEtag = ({ headers: { etag } }: HttpAnswer): string => {
   if (typeof etag !== 'string') throw new MalformedAnswer(etag ?? null, 'an ETag header')
   return etag
 }
 
-const hasVersion = ({ headers }: HttpReply): boolean =>
+const hasVersion = ({ headers }: HttpAnswer): boolean =>
   (headers['x-amz-version-id'] ?? 'null') !== 'null'

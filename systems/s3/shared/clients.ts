@@ -24,7 +24,7 @@ import {
   readBeforeWrite,
   type SetOperations,
 } from '../../shared/clients.ts'
-import { Bucket, type Condition, type ListingEntry, type S3AccessConfig } from './bucket.ts'
+import { type Access, Bucket, type Condition, type Listed } from './bucket.ts'
 import { formatContent, parseContent, parseSize } from './content.ts'
 import { classifyError, hasCode, isConditionFalse } from './errors.ts'
 import type { S3Options } from './options.ts'
@@ -35,7 +35,7 @@ interface Context {
 }
 
 /** Returns the clients of a store. @param accessOf says how to reach the node of a client */
-export const createClients = <C extends Context>(accessOf: (context: C) => S3AccessConfig) => {
+export const createClients = <C extends Context>(accessOf: (context: C) => Access) => {
   const object = (context: C) => openObjects(context, accessOf(context))
   return {
     // The calls of registers are a subset of those of objects, and complete in the same way.
@@ -46,10 +46,7 @@ export const createClients = <C extends Context>(accessOf: (context: C) => S3Acc
   }
 }
 
-const openObjects = async (
-  context: Context,
-  access: S3AccessConfig,
-): Promise<Client<ObjectCall>> => {
+const openObjects = async (context: Context, access: Access): Promise<Client<ObjectCall>> => {
   const objects = new Objects(context, access)
   return createClient(
     objects.bucket,
@@ -58,7 +55,7 @@ const openObjects = async (
   )
 }
 
-const openSet = async (context: Context, access: S3AccessConfig): Promise<Client<SetCall>> => {
+const openSet = async (context: Context, access: Access): Promise<Client<SetCall>> => {
   const objects = new Objects(context, access)
   const elements = sets[context.options.sets](objects, context.options)
   return createClient(objects.bucket, adaptSet(elements), classifyError)
@@ -79,7 +76,7 @@ class Objects {
   /** The value that came with each ETag, by key and ETag. */
   private readonly values = new Map<string, number>()
 
-  constructor({ node, options }: Context, access: S3AccessConfig) {
+  constructor({ node, options }: Context, access: Access) {
     const { versioning, reads, sets } = options
     this.options = options
     this.bucket = new Bucket(
@@ -119,7 +116,7 @@ class Objects {
     return size === undefined ? null : parseSize(size, this.options.bytes)
   }
 
-  private async list(key: string, signal: AbortSignal): Promise<readonly ListingEntry[]> {
+  private async list(key: string, signal: AbortSignal): Promise<readonly Listed[]> {
     const { reads, 'page-size': pageSize } = this.options
     const listed = await this.bucket.list(
       reads === 'list' ? 'objects' : 'versions',

@@ -1,7 +1,7 @@
 /** Creates the buckets of a run, checks that a node serves them, and removes them. */
 import type { Cluster, ClusterNode } from '../../../harness/index.ts'
 import { prefixErrorsWithNode, withConnection } from '../../shared/health.ts'
-import { Bucket, type S3AccessConfig } from './bucket.ts'
+import { type Access, Bucket } from './bucket.ts'
 import { hasCode, S3Error } from './errors.ts'
 import type { Login } from './signature.ts'
 import { listElements, requireRoot, requireText } from './xml.ts'
@@ -19,16 +19,12 @@ export const login: Login = {
   region: 'us-east-1',
 }
 
-export const createAccessConfig = (port: number): S3AccessConfig => ({
-  port,
-  login,
-  bucket: 'schism',
-})
+export const accessAt = (port: number): Access => ({ port, login, bucket: 'schism' })
 
 /** Returns once every node of a built-in system writes and reads objects. */
 export const checkCluster = async (
   { nodes }: Cluster,
-  access: S3AccessConfig,
+  access: Access,
   signal: AbortSignal,
 ): Promise<void> => {
   for (const node of nodes.filter(({ serves }) => serves))
@@ -41,7 +37,7 @@ export const checkCluster = async (
 /** Returns if each node in turn overwrites one object, and all nodes read each of these writes. */
 export const checkAgreement = async (
   { nodes }: Cluster,
-  access: S3AccessConfig,
+  access: Access,
   signal: AbortSignal,
 ): Promise<void> => {
   const key = 'ready/all'
@@ -79,7 +75,7 @@ interface NodeCheck {
  */
 export const checkNode = async (
   node: ClusterNode,
-  access: S3AccessConfig,
+  access: Access,
   { creates, awaitsVersions }: NodeCheck,
   signal: AbortSignal,
 ): Promise<void> => {
@@ -120,7 +116,7 @@ const enableVersioning = async (
 }
 
 /** Deletes both buckets with all their objects, versions and unfinished uploads. */
-export const removeBuckets = async (node: ClusterNode, access: S3AccessConfig): Promise<void> => {
+export const removeBuckets = async (node: ClusterNode, access: Access): Promise<void> => {
   for (const isVersioned of [false, true])
     await withConnection(
       () => new Bucket(node, access, isVersioned),

@@ -13,7 +13,7 @@ import {
   buildInitDataScript,
   buildServerFlags,
   DATABASE,
-  MYSQL_DATA_FOLDER,
+  OWN_FOLDER,
   setupSql,
   USER,
 } from '../mariadb/nodes.ts'
@@ -57,7 +57,7 @@ name=$1
 own=$2
 peers=$3
 shift 3
-data=${MYSQL_DATA_FOLDER}
+data=${OWN_FOLDER}
 state=/run/schism-state
 mkdir -p /run/mysqld
 chown mysql:mysql /run/mysqld

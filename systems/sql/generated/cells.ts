@@ -5,13 +5,13 @@ import type { Row } from '../connection.ts'
 import type { Cell, Change, Grammar, Lookup, Table } from './grammar.ts'
 
 /** A table of one run. */
-export interface GeneratedTable extends Table {
+export interface DrawnTable extends Table {
   /** The length of `pad`. Long rows fill pages quickly, or are stored outside them. */
   readonly padding: number
 }
 
 export const createCell = (
-  table: GeneratedTable,
+  table: DrawnTable,
   lookup: Lookup,
   key: number,
   run: Cell['run'],

@@ -18,7 +18,7 @@ import type { Connection, Row, SqlDataType } from '../connection.ts'
 import { type Accounts, bankInSql } from '../types/bank.ts'
 import { predicateInSql } from '../types/predicate.ts'
 import { transactionOf } from '../types/transactions.ts'
-import { createCell, createChange, type GeneratedTable, parseCell, parseSingle } from './cells.ts'
+import { createCell, createChange, type DrawnTable, parseCell, parseSingle } from './cells.ts'
 import type { Cell, Grammar, Part } from './grammar.ts'
 import type { SetupState, TableState } from './setup.ts'
 
@@ -123,7 +123,7 @@ class Store {
     return tables[key % tables.length]!
   }
 
-  private resolve({ name, encoding, secondaryKey, padding }: TableState): GeneratedTable {
+  private resolve({ name, encoding, secondaryKey, padding }: TableState): DrawnTable {
     const { encodings, secondaryKeys } = this.grammar
     return {
       name,

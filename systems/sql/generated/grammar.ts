@@ -101,7 +101,7 @@ export interface Write extends Part {
 }
 
 /** A statement that changes no content. */
-export interface NoOpStatement extends Part {
+export interface Extra extends Part {
   text(table: string): string
 }
 
@@ -113,9 +113,9 @@ export interface Grammar {
   readonly reads: readonly Read[]
   readonly writes: readonly Write[]
   /** Statements that change how the rest of a transaction is executed. */
-  readonly settings: readonly NoOpStatement[]
+  readonly settings: readonly Extra[]
   /** Maintenance that runs between transactions. */
-  readonly chores: readonly NoOpStatement[]
+  readonly chores: readonly Extra[]
   /** Runs an UPDATE. @returns whether it found a row */
   update(run: Cell['run'], text: string): Promise<boolean>
 }

@@ -22,8 +22,8 @@ import { getErrorMessage } from '../../shared/clients.ts'
 import { withConnection } from '../../shared/health.ts'
 import type { Connection } from '../connection.ts'
 import type { Dialect } from '../dialect.ts'
-import { createCell, createChange, type GeneratedTable } from './cells.ts'
-import type { Cell, Grammar, Lookup, NoOpStatement, Part, Read, Write } from './grammar.ts'
+import { createCell, createChange, type DrawnTable } from './cells.ts'
+import type { Cell, Extra, Grammar, Lookup, Part, Read, Write } from './grammar.ts'
 
 export const generatedSqlOptions = {
   sql: {
@@ -245,7 +245,7 @@ class Builder {
   }
 
   /** Returns undefined if the server accepts no read or no write of this table. */
-  private async chooseStatements(table: GeneratedTable, isUnique: boolean, chance: Random) {
+  private async chooseStatements(table: DrawnTable, isUnique: boolean, chance: Random) {
     const { grammar, isAppend } = this
     const fits = ({ needsUniqueKey }: Write): boolean => isUnique || needsUniqueKey === undefined
     const tryRead = (read: Read, cell: Cell) => read.run(cell)
@@ -277,7 +277,7 @@ class Builder {
   }
 
   private async choosePairs<P extends Part>(
-    table: GeneratedTable,
+    table: DrawnTable,
     parts: readonly P[],
     count: number,
     chance: Random,
@@ -308,7 +308,7 @@ class Builder {
   }
 
   private async chooseExtras(
-    extras: readonly NoOpStatement[],
+    extras: readonly Extra[],
     chance: Random,
     table: string,
   ): Promise<readonly string[]> {

@@ -26,7 +26,7 @@ export const SERVER_PORT = 3306
 export const USER = 'schism'
 export const DATABASE = 'schism'
 
-export const MYSQL_DATA_FOLDER = `${DATA_FOLDER}/mysql`
+export const OWN_FOLDER = `${DATA_FOLDER}/mysql`
 const START = '/etc/schism/start.sh'
 const TABLES = '/etc/schism/tables.sql'
 const FOLLOW = '/etc/schism/follow.sql'
@@ -60,7 +60,7 @@ export const buildServerFlags = ({
   'snapshot-isolation': snapshotIsolation,
   flush,
 }: ServerOptions): readonly string[] => [
-  `--datadir=${MYSQL_DATA_FOLDER}`,
+  `--datadir=${OWN_FOLDER}`,
   '--bind-address=0.0.0.0',
   '--skip-name-resolve',
   // Lower the log level. The default, 2, logs every client that closes its connection.
@@ -88,10 +88,10 @@ export const buildInitDataScript = (tablesFile: string): string => `  rm -rf $ne
 const start = `set -e
 mkdir -p /run/mysqld
 chown mysql:mysql /run/mysqld
-if [ ! -d ${MYSQL_DATA_FOLDER} ]; then
-  new=${MYSQL_DATA_FOLDER}.new
+if [ ! -d ${OWN_FOLDER} ]; then
+  new=${OWN_FOLDER}.new
 ${buildInitDataScript(TABLES)}
-  mv $new ${MYSQL_DATA_FOLDER}
+  mv $new ${OWN_FOLDER}
   sync -f ${DATA_FOLDER}
 fi
 exec mariadbd --user=mysql "$@"

@@ -8,7 +8,7 @@
 import type { Image, NodeSpec, Peer } from '../../../harness/index.ts'
 import { DATA_FOLDER, getNodeNumber } from '../../shared/nodes.ts'
 import { createTableStatements } from '../dialect.ts'
-import { DATABASE, MYSQL_DATA_FOLDER, USER } from '../mariadb/nodes.ts'
+import { DATABASE, OWN_FOLDER, USER } from '../mariadb/nodes.ts'
 import type { GroupOptions } from './options.ts'
 
 const fromConda = (one: string): Image => ({ conda: [`mysql-server=${one}`] })
@@ -41,7 +41,7 @@ const buildSettings = (
   { mode, consistency, isolation }: GroupOptions,
 ): string => `[mysqld]
 user = root
-datadir = ${MYSQL_DATA_FOLDER}
+datadir = ${OWN_FOLDER}
 server_id = ${getNodeNumber(node, peers)}
 report_host = ${node.address}
 skip_name_resolve
@@ -70,13 +70,13 @@ group_replication_message_cache_size = 128M
 `
 
 const start = `set -e
-if [ ! -d ${MYSQL_DATA_FOLDER} ]; then
-  new=${MYSQL_DATA_FOLDER}.new
+if [ ! -d ${OWN_FOLDER} ]; then
+  new=${OWN_FOLDER}.new
   rm -rf $new
   mysqld --no-defaults --user=root --initialize-insecure --datadir=$new --skip-log-bin --init-file=${TABLES} \\
     --innodb-redo-log-capacity=16M --innodb-doublewrite=OFF --innodb-flush-log-at-trx-commit=0
   sync -f $new
-  mv $new ${MYSQL_DATA_FOLDER}
+  mv $new ${OWN_FOLDER}
   sync -f ${DATA_FOLDER}
 fi
 joins=OFF

@@ -3,10 +3,10 @@ import type { Random } from '../../../harness/index.ts'
 import type {
   Change,
   Encoding,
+  Extra,
   Grammar,
   Layout,
   Lookup,
-  NoOpStatement,
   Read,
   SecondaryKey,
   Write,
@@ -290,7 +290,7 @@ const writes: readonly Write[] = [
 ]
 
 /** Disabled plans get a cost that would start the JIT compiler for each statement. */
-const disable = (name: string, ...plans: readonly string[]): NoOpStatement => ({
+const disable = (name: string, ...plans: readonly string[]): Extra => ({
   name,
   text: () =>
     `SELECT ${['jit', ...plans.map((plan) => `enable_${plan}`)].map((one) => `set_config('${one}', 'off', true)`).join(', ')}`,

@@ -1,12 +1,12 @@
 /** OpenWorkflow: durable workflows as a library. Workers lease whole runs from PostgreSQL for 30 s at a time. */
 import { join } from 'node:path'
-import { defineAdaptedSystem } from '../shared/system.ts'
+import { defineWorkerSystem } from '../shared/system.ts'
 
-export default await defineAdaptedSystem('workflow', {
+export default await defineWorkerSystem({
   summary: 'OpenWorkflow: durable workflows in workers, on PostgreSQL',
   packages: { openworkflow: '0.10.1', postgres: '3.4.9' },
   asOf: '2026-12-28',
-  adapter: join(import.meta.dirname, 'adapter.ts'),
+  program: join(import.meta.dirname, 'worker.ts'),
   database: { name: 'postgres' },
   options: {
     retries: {
@@ -17,8 +17,10 @@ export default await defineAdaptedSystem('workflow', {
       default: 'on',
     },
   },
-  claim: {
-    model: 'exactly-once',
-    says: '"Completed steps are never repeated", "workflows are never stuck if a worker crashes" (documentation of OpenWorkflow)',
-  },
+  claims: () => ({
+    workflow: {
+      model: 'exactly-once',
+      says: '"Completed steps are never repeated", "workflows are never stuck if a worker crashes" (documentation of OpenWorkflow)',
+    },
+  }),
 })

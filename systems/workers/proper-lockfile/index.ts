@@ -1,12 +1,12 @@
 /** The npm package `proper-lockfile`: a lock is a folder on a shared file system, and counts as stale if nobody touches it. */
 import { join } from 'node:path'
-import { defineAdaptedSystem } from '../shared/system.ts'
+import { defineWorkerSystem } from '../shared/system.ts'
 
-export default await defineAdaptedSystem('lock', {
+export default await defineWorkerSystem({
   summary: 'the npm package proper-lockfile in workers, on a shared folder',
   packages: { 'proper-lockfile': '4.1.2' },
   asOf: '2026-12-28',
-  adapter: join(import.meta.dirname, 'adapter.ts'),
+  program: join(import.meta.dirname, 'worker.ts'),
   options: {
     takeover: {
       type: 'choice',
@@ -15,8 +15,10 @@ export default await defineAdaptedSystem('lock', {
       default: 'on',
     },
   },
-  claim: {
-    model: 'linearizable',
-    says: '"An inter-process and inter-machine lockfile utility"; its mkdir "works atomically" (README of proper-lockfile)',
-  },
+  claims: () => ({
+    lock: {
+      model: 'linearizable',
+      says: '"An inter-process and inter-machine lockfile utility"; its mkdir "works atomically" (README of proper-lockfile)',
+    },
+  }),
 })

@@ -1,13 +1,13 @@
 /** The npm package `redis-semaphore`: its mutex on one Redis server, and its Redlock mutex and semaphore on three. */
 import { join } from 'node:path'
 import { renewalOption } from '../shared/locks.ts'
-import { defineAdaptedSystem } from '../shared/system.ts'
+import { defineWorkerSystem } from '../shared/system.ts'
 
-export default await defineAdaptedSystem('lock', {
+export default await defineWorkerSystem({
   summary: 'the npm package redis-semaphore in workers, over three Redis servers',
   packages: { 'redis-semaphore': '5.8.0', ioredis: '6.2.0' },
   asOf: '2026-12-28',
-  adapter: join(import.meta.dirname, 'adapter.ts'),
+  program: join(import.meta.dirname, 'worker.ts'),
   database: { name: 'redis', nodes: 3 },
   options: {
     kind: {
@@ -19,8 +19,10 @@ export default await defineAdaptedSystem('lock', {
     },
     renewal: renewalOption,
   },
-  claim: {
-    model: 'linearizable',
-    says: '"Mutex and Semaphore implementations based on Redis ready for distributed systems" (README of redis-semaphore)',
-  },
+  claims: () => ({
+    lock: {
+      model: 'linearizable',
+      says: '"Mutex and Semaphore implementations based on Redis ready for distributed systems" (README of redis-semaphore)',
+    },
+  }),
 })

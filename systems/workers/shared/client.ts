@@ -9,7 +9,7 @@ import {
   Refused,
 } from '../../../harness/index.ts'
 import { HttpConnection, isConnectFailure } from '../../shared/http.ts'
-import { DEFINITE_FAILURE_STATUS, REFUSED_STATUS, STARTS_KEY } from './runtime.ts'
+import { DEFINITE_STATUS, REFUSED_STATUS, STARTS_KEY } from './runtime.ts'
 
 export const WORKER_PORT = 8080
 
@@ -19,7 +19,7 @@ const ask = async (http: HttpConnection, path: string, content: unknown, signal:
   const { status, body } = await http.request('POST', path, content, signal).catch((error) => {
     throw isConnectFailure(error) ? new DefiniteError(error.message) : error
   })
-  if (status === DEFINITE_FAILURE_STATUS) throw new DefiniteError(body)
+  if (status === DEFINITE_STATUS) throw new DefiniteError(body)
   if (status === REFUSED_STATUS) throw new Refused(JSON.parse(body))
   if (status !== 200) throw new Error(body)
   try {

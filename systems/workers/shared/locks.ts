@@ -1,7 +1,7 @@
 /** Answers the calls of the `lock` workload with a lock library. The worker holds each lock on behalf of its client. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LockCall } from '../../../harness/index.ts'
-import type { RunningWorker, WorkerContext, WorkerProgram } from './program.ts'
+import type { RunningWorker, WorkerContext } from './program.ts'
 
 export interface HeldLock {
   /** Only for a library that renews the lease: whether it still tells its user that the lock is held. */
@@ -13,9 +13,6 @@ export interface LockLibrary extends Pick<RunningWorker, 'ready'> {
   /** Tries once to acquire the lock for `ttlMs`. @returns undefined if the library refuses */
   tryAcquire(name: string, ttlMs: number): Promise<HeldLock | undefined>
 }
-
-/** The default export of a lock library's adapter. It runs in each worker, and starts the library. */
-export type LockAdapter = (context: WorkerContext) => Promise<LockLibrary>
 
 export const renewalOption = {
   type: 'choice',
@@ -95,11 +92,6 @@ export const serveLocks = (
     },
   }
 }
-
-export const wrap =
-  (adapter: LockAdapter): WorkerProgram<LockCall> =>
-  async (context) =>
-    serveLocks(context, await adapter(context))
 
 interface Redis {
   on(event: 'error', listener: () => void): unknown

@@ -9,7 +9,7 @@ import { startPrimaryProxy } from './primary-proxy.ts'
 import type { RunningWorker, WorkerArguments, WorkerContext, WorkerProgram } from './program.ts'
 
 /** The status of an answer that completes the operation as `fail`. */
-export const DEFINITE_FAILURE_STATUS = 409
+export const DEFINITE_STATUS = 409
 
 /** The status of a refusal. The body is the operation's value. */
 export const REFUSED_STATUS = 412
@@ -48,7 +48,7 @@ const createContext = (given: WorkerArguments): WorkerContext => {
     record: (key, type, value = null) => journal.append(name, key, type, value),
     effects: (key) => journal.read(key),
     fail: (reason) => {
-      throw new DefiniteFailure(reason, DEFINITE_FAILURE_STATUS)
+      throw new DefiniteFailure(reason, DEFINITE_STATUS)
     },
     refuse: (value) => {
       throw new DefiniteFailure(JSON.stringify(value ?? null), REFUSED_STATUS)

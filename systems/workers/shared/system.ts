@@ -46,16 +46,6 @@ export interface WorkerSystem<O extends Options = Options> {
   claims(options: OptionValues<O>): { readonly [T in DataType]?: Claim }
 }
 
-/** A library for which schism has the worker program, so that it needs only an adapter. */
-export interface AdaptedSystem
-  extends Omit<WorkerSystem, 'program' | 'wrapper' | 'options' | 'claims'> {
-  /** The absolute path of the file whose default export is the adapter. */
-  readonly adapter: string
-  /** Options that the adapter reads. */
-  readonly options?: Options
-  readonly claim: Claim
-}
-
 const NODE = 'nodejs=24.16.0'
 /** This file is below `/opt`, so that Node finds the image's packages in `/opt/node_modules`. */
 const MAIN = '/opt/worker/main.mjs'
@@ -142,19 +132,3 @@ export const defineWorkerSystem = async <const O extends Options>(
     { [role]: { ...part, ...settings, options: { ...part.options, ...settings.options } } },
   )
 }
-
-/** For each data type, the module whose `wrap` makes a worker program of an adapter. */
-const WRAPPERS = { 'job-queue': 'job-worker', lock: 'locks', workflow: 'workflows' } as const
-
-/** @throws UsageError without a package, or for an unknown database */
-export const defineAdaptedSystem = (
-  type: keyof typeof WRAPPERS,
-  { adapter, options = {}, claim, ...rest }: AdaptedSystem,
-): Promise<System> =>
-  defineWorkerSystem<Options>({
-    ...rest,
-    program: adapter,
-    wrapper: join(import.meta.dirname, WRAPPERS[type] + extname(import.meta.filename)),
-    options,
-    claims: () => ({ [type]: claim }),
-  })

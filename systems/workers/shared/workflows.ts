@@ -9,7 +9,7 @@ import type {
   WorkflowCall,
   WorkflowOutcome,
 } from '../../../harness/index.ts'
-import type { RunningWorker, WorkerContext, WorkerProgram } from './program.ts'
+import type { RunningWorker, WorkerContext } from './program.ts'
 
 /** The argument of a workflow. An engine stores it and passes it to `runStages` unchanged. */
 export interface WorkflowInput {
@@ -45,14 +45,6 @@ export interface WorkflowEngine extends Omit<RunningWorker, 'invoke'> {
   read(id: string): Promise<WorkflowOutcome>
 }
 
-export interface WorkflowContext extends WorkerContext {
-  /** The body of the only workflow. Register it with the engine, and give it the engine's durable operations. */
-  runStages(input: WorkflowInput, operations: DurableOperations): Promise<StepResults>
-}
-
-/** The default export of a workflow engine's adapter. It runs in each worker, and starts the engine. */
-export type WorkflowAdapter = (context: WorkflowContext) => Promise<WorkflowEngine>
-
 /** A step takes a while, so that faults can hit it. */
 const STEP_MS = 30
 const SLEEP_MS = 200
@@ -65,7 +57,10 @@ const listStepNames = (kind: StageKind, stage: number): readonly string[] => {
 
 type StepEffect = Effect<'step', Pick<StepRun, 'step' | 'since' | 'saw'>>
 
-/** Returns the body of the workflow. Call this once, before the engine starts. */
+/**
+ * Returns the body of the workflow. Call this once, before the engine starts.
+ * @example const runStages = createWorkflowBody(context); engine.register((input) => runStages(input, operations))
+ */
 export const createWorkflowBody = (context: Pick<WorkerContext, 'record' | 'effects'>) => {
   const processStart = context.record('workflows', 'process')
   return async (input: WorkflowInput, operations: DurableOperations): Promise<StepResults> => {
@@ -121,8 +116,3 @@ export const serveWorkflows = (
     return { ...outcome, ...end, runs: steps.map(({ seq, by, value }) => ({ seq, by, ...value })) }
   },
 })
-
-export const wrap =
-  (adapter: WorkflowAdapter): WorkerProgram<WorkflowCall> =>
-  async (context) =>
-    serveWorkflows(context, await adapter({ ...context, runStages: createWorkflowBody(context) }))

@@ -1,5 +1,7 @@
 /** A worker that takes locks with redis-semaphore, and watches `isAcquired` as the README shows. */
-import { connectToEachRedis, type LockAdapter } from '../shared/locks.ts'
+import type { LockCall } from '../../../harness/index.ts'
+import { connectToEachRedis, serveLocks } from '../shared/locks.ts'
+import type { WorkerProgram } from '../shared/program.ts'
 
 interface Lock {
   readonly isAcquired: boolean
@@ -12,7 +14,7 @@ interface Library {
   RedlockSemaphore: new (clients: unknown[], name: string, limit: number, options: object) => Lock
 }
 
-const adapter: LockAdapter = async (context) => {
+const program: WorkerProgram<LockCall> = async (context) => {
   const { Mutex, RedlockMutex, RedlockSemaphore } = await context.load<Library>('redis-semaphore')
   const { clients, ready } = await connectToEachRedis(context)
   const { kind, renewal } = context.options
@@ -22,7 +24,7 @@ const adapter: LockAdapter = async (context) => {
       ? new RedlockMutex(clients, name, options)
       : new RedlockSemaphore(clients, name, 1, options)
   }
-  return {
+  return serveLocks(context, {
     ready,
     async tryAcquire(name, lockTimeout) {
       const lock = createLock(name, {
@@ -37,7 +39,7 @@ const adapter: LockAdapter = async (context) => {
         release: () => lock.release(),
       }
     },
-  }
+  })
 }
 
-export default adapter
+export default program

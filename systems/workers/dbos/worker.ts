@@ -1,7 +1,8 @@
 /** A worker of DBOS. Each node has its own executor ID, so a restarted process recovers the workflows of its predecessor. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { StepResults, WorkflowOutcome } from '../../../harness/index.ts'
-import type { WorkflowAdapter, WorkflowInput } from '../shared/workflows.ts'
+import type { StepResults, WorkflowCall, WorkflowOutcome } from '../../../harness/index.ts'
+import type { WorkerProgram } from '../shared/program.ts'
+import { createWorkflowBody, serveWorkflows, type WorkflowInput } from '../shared/workflows.ts'
 
 type Workflow = (input: WorkflowInput) => Promise<StepResults>
 
@@ -26,11 +27,12 @@ const QUEUE = 'children'
 const RETRIES = { retriesAllowed: true, intervalSeconds: 0.1, maxAttempts: 10 }
 const RUNNING = ['PENDING', 'ENQUEUED', 'DELAYED']
 
-const adapter: WorkflowAdapter = async (context) => {
+const program: WorkerProgram<WorkflowCall> = async (context) => {
   const { DBOS } = await context.load<{ DBOS: Dbos }>('@dbos-inc/dbos-sdk')
+  const runStages = createWorkflowBody(context)
   const workflow: Workflow = DBOS.registerWorkflow(
     (input) =>
-      context.runStages(input, {
+      runStages(input, {
         asksBeforeEachStep: true,
         runSteps: (steps) =>
           Promise.all(steps.map(({ name, run }) => DBOS.runStep(run, { name, ...RETRIES }))),
@@ -62,12 +64,12 @@ const adapter: WorkflowAdapter = async (context) => {
     if (found.status === 'SUCCESS') return { state: 'completed', output: found.output ?? {} }
     return { state: 'failed', error: found.error?.message ?? found.status }
   }
-  return {
+  return serveWorkflows(context, {
     start: (workflowID, input) => DBOS.startWorkflow(workflow, { workflowID })(input),
     read,
     ready: () => read('ready'),
     stop: () => DBOS.shutdown(),
-  }
+  })
 }
 
-export default adapter
+export default program

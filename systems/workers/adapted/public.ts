@@ -1,7 +1,8 @@
 /** The part of `schism/systems` that makes systems of Node libraries. Each function loads its code on demand. */
 import type { System } from '../../../harness/index.ts'
-import type { JobQueueSystem } from './job-queue.ts'
-import type { AdaptedSystem, WorkerSystem } from './system.ts'
+import type { JobQueueSystem } from '../shared/job-queue.ts'
+import type { WorkerSystem } from '../shared/system.ts'
+import type { AdaptedSystem } from './system.ts'
 
 export type {
   JobData,
@@ -9,17 +10,17 @@ export type {
   JobQueueAdapter,
   JobQueueContext,
   JobReference,
-} from './job-worker.ts'
-export type { HeldLock, LockAdapter, LockLibrary } from './locks.ts'
-export type { RunningWorker, WorkerContext, WorkerProgram } from './program.ts'
+} from '../shared/job-worker.ts'
+export type { HeldLock, LockLibrary } from '../shared/locks.ts'
+export type { RunningWorker, WorkerContext, WorkerProgram } from '../shared/program.ts'
 export type {
   DurableOperations,
   Step,
-  WorkflowAdapter,
-  WorkflowContext,
   WorkflowEngine,
   WorkflowInput,
-} from './workflows.ts'
+} from '../shared/workflows.ts'
+export type { LockAdapter } from './lock-worker.ts'
+export type { WorkflowAdapter, WorkflowContext } from './workflow-worker.ts'
 export type { AdaptedSystem, JobQueueSystem, WorkerSystem }
 
 /**
@@ -42,7 +43,7 @@ export type { AdaptedSystem, JobQueueSystem, WorkerSystem }
  * ```
  */
 export const workerSystem = async (declared: WorkerSystem): Promise<System> =>
-  (await import('./system.ts')).defineWorkerSystem(declared)
+  (await import('../shared/system.ts')).defineWorkerSystem(declared)
 
 /**
  * Makes a system of a job queue library, for the workload `job-queue` (docs/guides/workers.md).
@@ -64,7 +65,7 @@ export const workerSystem = async (declared: WorkerSystem): Promise<System> =>
  * ```
  */
 export const jobQueueSystem = async (declared: JobQueueSystem): Promise<System> =>
-  (await import('./job-queue.ts')).defineJobQueueSystem(declared)
+  (await import('../shared/job-queue.ts')).defineJobQueueSystem(declared)
 
 /**
  * Makes a system of a lock library, for the workload `lock`. Its adapter is a `LockAdapter` (docs/guides/workers.md).

@@ -1,5 +1,7 @@
 /** A worker that takes locks with `acquire`, or with `using`, which extends the lease and aborts a signal if that fails. */
-import { connectToEachRedis, type HeldLock, type LockAdapter } from '../shared/locks.ts'
+import type { LockCall } from '../../../harness/index.ts'
+import { connectToEachRedis, type HeldLock, serveLocks } from '../shared/locks.ts'
+import type { WorkerProgram } from '../shared/program.ts'
 
 interface Redlock {
   acquire(names: string[], ttlMs: number): Promise<HeldLock>
@@ -32,7 +34,7 @@ const enterUsing = (redlock: Redlock, name: string, ttlMs: number): Promise<Held
     left.catch(refused)
   })
 
-const adapter: LockAdapter = async (context) => {
+const program: WorkerProgram<LockCall> = async (context) => {
   const { default: Redlock, ExecutionError } = await context.load<Library>('redlock')
   const { clients, ready } = await connectToEachRedis(context)
   const redlock = new Redlock(clients, { retryCount: 0 })
@@ -40,14 +42,14 @@ const adapter: LockAdapter = async (context) => {
     context.options.renewal === 'on'
       ? enterUsing(redlock, name, ttlMs)
       : redlock.acquire([name], ttlMs)
-  return {
+  return serveLocks(context, {
     ready,
     tryAcquire: (name, ttlMs) =>
       acquire(name, ttlMs).catch((error: unknown) => {
         if (error instanceof ExecutionError) return undefined
         throw error
       }),
-  }
+  })
 }
 
-export default adapter
+export default program

@@ -1,6 +1,7 @@
 /** A worker of OpenWorkflow. The workflow's ID is its idempotency key. */
-import type { StepResults, WorkflowOutcome } from '../../../harness/index.ts'
-import type { WorkflowAdapter, WorkflowInput } from '../shared/workflows.ts'
+import type { StepResults, WorkflowCall, WorkflowOutcome } from '../../../harness/index.ts'
+import type { WorkerProgram } from '../shared/program.ts'
+import { createWorkflowBody, serveWorkflows, type WorkflowInput } from '../shared/workflows.ts'
 
 interface Steps {
   run(config: object, run: () => Promise<number>): Promise<number>
@@ -37,7 +38,7 @@ type Sql = (text: TemplateStringsArray, ...values: unknown[]) => Promise<readonl
 /** 0 attempts means no limit. */
 const retryPolicy = { initialInterval: '100ms', maximumInterval: '1s', maximumAttempts: 0 }
 
-const adapter: WorkflowAdapter = async (context) => {
+const program: WorkerProgram<WorkflowCall> = async (context) => {
   // The driver leaves a rejection unhandled if a new connection breaks (porsager/postgres#1192). The crash would end the run.
   process.on('unhandledRejection', (error) => console.log(`ignored a rejection: ${String(error)}`))
   const { OpenWorkflow } = await context.load<Library>('openworkflow')
@@ -45,8 +46,9 @@ const adapter: WorkflowAdapter = async (context) => {
   const { default: connect } = await context.load<{ default: (url: string) => Sql }>('postgres')
   const client = new OpenWorkflow({ backend: await BackendPostgres.connect(context.postgres()) })
   const spec = { name: 'stages', ...(context.options.retries === 'on' && { retryPolicy }) }
+  const runStages = createWorkflowBody(context)
   client.implementWorkflow(spec, ({ input, step }) =>
-    context.runStages(input, {
+    runStages(input, {
       asksBeforeEachStep: true,
       runSteps: (steps) =>
         Promise.all(steps.map(({ name, run }) => step.run({ name, retryPolicy }, run))),
@@ -67,12 +69,12 @@ const adapter: WorkflowAdapter = async (context) => {
     if (row.status === 'completed') return { state: 'completed', output: row.output }
     return { state: 'failed', error: row.error?.message ?? row.status }
   }
-  return {
+  return serveWorkflows(context, {
     start: (idempotencyKey, input) => client.runWorkflow(spec, input, { idempotencyKey }),
     read,
     ready: () => read('ready'),
     stop: () => worker.stop(),
-  }
+  })
 }
 
-export default adapter
+export default program

@@ -1,6 +1,8 @@
 /** A worker that takes locks with proper-lockfile. The library always renews them. */
 import { join } from 'node:path'
-import type { LockAdapter } from '../shared/locks.ts'
+import type { LockCall } from '../../../harness/index.ts'
+import { serveLocks } from '../shared/locks.ts'
+import type { WorkerProgram } from '../shared/program.ts'
 
 interface Library {
   lock(file: string, options: object): Promise<() => Promise<void>>
@@ -9,11 +11,11 @@ interface Library {
 /** The longest delay that a timer accepts. */
 const NEVER_MS = 2 ** 31 - 1
 
-const adapter: LockAdapter = async (context) => {
+const program: WorkerProgram<LockCall> = async (context) => {
   const { default: lockfile } = await context.load<{ default: Library }>('proper-lockfile')
   // Without another listener, the library removes its locks and exits at SIGTERM, while clients still rely on them.
   process.on('SIGTERM', () => {})
-  return {
+  return serveLocks(context, {
     async tryAcquire(name, ttlMs) {
       const stale = context.options.takeover === 'on' ? ttlMs : NEVER_MS
       let isCompromised = false
@@ -33,7 +35,7 @@ const adapter: LockAdapter = async (context) => {
         throw error
       }
     },
-  }
+  })
 }
 
-export default adapter
+export default program
