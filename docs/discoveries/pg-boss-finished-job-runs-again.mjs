@@ -12,7 +12,7 @@ const other = new PgBoss({
 await other.on('error', console.log).start()
 
 /** Holds back the statement that gives a job back, as a slow network or a paused process would, until `meanwhile` is done. */
-const show = async (title, meanwhile) => {
+const show = async (title, meanwhile, guard = '') => {
   const name = `queue-${Date.now()}`
   const stateOf = async (id) => (await other.findJobs(name, { id }))[0].state
   const work = async ([{ id }]) => {
@@ -28,7 +28,7 @@ const show = async (title, meanwhile) => {
     held = values[1][0]
     await meanwhile({ name, id: held, work, stateOf })
     console.log(`  the job is ${await stateOf(held)}`)
-    const result = await pool.query(text, values)
+    const result = await pool.query(text.replace('WHERE', `WHERE ${guard}`), values)
     console.log(`  after the late statement, it is ${await stateOf(held)}`)
     done.resolve()
     return result
@@ -52,4 +52,9 @@ await show('completed by another worker meanwhile:', async ({ name, id, work, st
   await other.work(name, { pollingIntervalSeconds: 0.5 }, work)
   while ((await stateOf(id)) !== 'completed') await sleep(100)
 })
+await show(
+  'control: cancelled meanwhile, and the statement changes only an active job:',
+  ({ name, id }) => other.cancel(name, id),
+  "state = 'active' AND",
+)
 process.exit()
