@@ -64,11 +64,15 @@ const listSources = (roots: readonly string[], limit: number): readonly string[]
   return files
 }
 
-/** Whether a text may import a file from another folder, in any language: it has the names of the file and of its folder. */
-const mayImport = (bytes: Buffer, file: string): boolean => {
-  const name = basename(file, extname(file))
+const splitWords = (text: string): readonly string[] => text.match(/[\p{L}\d]+/gu) ?? []
+
+/** A file, with the words that a text needs to import it, in any language: those of its name, and from elsewhere also of its folder. */
+const describeImport = (path: string) => {
+  const name = basename(path, extname(path))
+  const folder = dirname(path)
   const isEntry = ['index', '__init__'].includes(name)
-  return bytes.includes(basename(dirname(file))) && (isEntry || bytes.includes(name))
+  const fromElsewhere = splitWords(`${basename(folder)} ${isEntry ? '' : name}`)
+  return { path, folder, fromBeside: splitWords(name), fromElsewhere }
 }
 
 /** Reads the program's file, the files of the same language beside it, and those that any of them may import. */
@@ -82,14 +86,18 @@ const readSources = ({ program, folders, project }: ProgramSources): readonly Bu
   const isBeside = (other: string): boolean =>
     near.includes(dirname(other)) && (file === undefined || extname(other) === extname(file))
   const found = new Set([...(file === undefined ? [] : [file]), ...all.filter(isBeside)])
+  const imports = all.map(describeImport)
   const contents: Buffer[] = []
   for (const source of found) {
     if (contents.length === MAX_SEARCHED_FILES) break
     const bytes = readFileSync(source)
     contents.push(bytes)
-    const isNamedSibling = (other: string): boolean =>
-      dirname(other) === dirname(source) && bytes.includes(basename(other, extname(other)))
-    for (const other of all) if (isNamedSibling(other) || mayImport(bytes, other)) found.add(other)
+    // Each run does this, so a search of each text for each name would cost seconds in a large project.
+    const words = new Set(splitWords(bytes.toString()))
+    const hasAll = (needed: readonly string[]): boolean => needed.every((word) => words.has(word))
+    const here = dirname(source)
+    for (const { path, folder, fromBeside, fromElsewhere } of imports)
+      if (hasAll(fromElsewhere) || (folder === here && hasAll(fromBeside))) found.add(path)
   }
   return contents
 }
