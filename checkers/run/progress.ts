@@ -223,7 +223,7 @@ interface Part {
   readonly stalls: StallTracker
 }
 
-/** Tracks unanswered intervals for the whole system (the first part), for each key and for each node. O(n). */
+/** Tracks periods without an answer. Returns a part for the whole system first, then one for each key and node. O(n). */
 const trackStalls = (
   history: History,
   healedFrom: number,

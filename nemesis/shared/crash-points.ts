@@ -24,7 +24,7 @@ type Failure = { readonly targets: readonly string[]; readonly keeps: CrashState
 
 /** The states of one moment get these ranks, in order. Further states are not tried. */
 const RANKS = [0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2, 2] as const
-/** How many states of backing services a run yields at most. */
+/** The maximum number of crash states to try on backing services, such as a database, for one recorded run. */
 const MAX_BACKING_STATES = 6
 /** Syncs that are closer than this belong to one operation, s. */
 const BURST_S = 0.05

@@ -1,7 +1,7 @@
 /** Proves that the link check can fail. It uses node:test, because vitest runs without the packages of docs/. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { checkFiles } from './site.mjs'
+import { checkSiteLinks } from './site.mjs'
 import { checkMentions, checkPage, checkSidebar } from './sources.mjs'
 
 const check = (text) => checkPage('docs/guides/ci.md', text)
@@ -36,7 +36,7 @@ test('the check reports dead links and requests to other hosts in the built site
     '<h1 id="top"><a href="./#top"><a href="https://example.com">',
     '<a href="#gone"><a class="x" href="gone.html"><img src="https://example.com/a.png">',
   ].join('')
-  assert.deepEqual(checkFiles(new Map([['/index.html', html]])), [
+  assert.deepEqual(checkSiteLinks(new Map([['/index.html', html]])), [
     '/index.html: /index.html has no anchor #gone',
     '/index.html: gone.html does not exist on the site',
     '/index.html: loads https://example.com/a.png from another host',

@@ -6,7 +6,7 @@ import { isExternal } from '../files.mjs'
 const REFERENCE = /<(a|img|source|script|link|iframe)\s(?:[^>]*?\s)?(?:href|src|srcset)="([^"]*)"/g
 
 /** @param {Map<string, string>} files the HTML of each page by its URL path; other files have an empty text */
-export const checkFiles = (files) =>
+export const checkSiteLinks = (files) =>
   [...files].flatMap(([page, html]) =>
     [...html.matchAll(REFERENCE)].flatMap(([, element, url]) => {
       if (url.startsWith('data:')) return []
@@ -27,5 +27,5 @@ export const checkSite = (folder, base) => {
     const isPage = path.endsWith('.html') && !path.startsWith('generated/')
     return [base + path, isPage ? readFileSync(join(folder, file), 'utf8') : '']
   })
-  return checkFiles(new Map(files))
+  return checkSiteLinks(new Map(files))
 }

@@ -78,7 +78,7 @@ export class SupervisorProcess {
     return this.closed
   }
 
-  /** This request concerns only this process, and is no part of a reply. */
+  /** Answers the supervisor's request for code locations to probe. No caller needs that request, so the reply omits it. */
   private sendPlaces({ values }: Message): void {
     try {
       sendPlaces(`/proc/${this.pid}/root/proc`, values as EventFields<'find_places'>)

@@ -36,7 +36,7 @@ export interface SupervisorOptions {
   onDifference?(difference: KernelDifference): void
 }
 
-/** A row of `supervisor/differences.def` that a process tree has met. */
+/** A known difference from Linux that a process tree ran into. `supervisor/differences.def` lists them all. */
 export interface KernelDifference {
   /** The owner of the process tree, or `clients`. */
   readonly node: string

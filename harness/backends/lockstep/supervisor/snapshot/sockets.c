@@ -243,7 +243,7 @@ static bool shares_port(const Object *first, const Object *second) {
          a->own.internet.sin6_port && is_same_endpoint(&a->own, &b->own);
 }
 
-/* The file of the older socket was removed, and only the newer one gets connections. */
+/* Whether two Unix sockets have one path: a program has removed the file, and bound a new socket there. */
 static bool shares_path(const Object *first, const Object *second) {
   return first != second && first->place.path && second->place.path &&
          first->jail == second->jail && !strcmp(first->place.path, second->place.path);
