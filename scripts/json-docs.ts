@@ -180,7 +180,8 @@ const formatCommand = (name: string, help: string, seen: Map<string, string>): s
     })
     .replaceAll(/^[A-Z].*:\n(\n|$(?!\n|.))/gm, '')
   const others = [...shared].map(
-    ([other, options]) => `Options shared with [${other}](#schism-${other}): ${options.join(', ')}.`,
+    ([other, options]) =>
+      `Options shared with [${other}](#schism-${other}): ${options.join(', ')}.`,
   )
   return [`## schism ${name}`, `\`\`\`\n${own.trimEnd()}\n\`\`\``, ...others].join('\n\n')
 }

@@ -1,7 +1,8 @@
 /** Runs the commands on the pages in docs/discoveries/, and expects the bugs that the pages describe. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { ViolationCount } from '../../results/sequential-test.ts'
+import { parseReplay } from './other-projects.ts'
 import type { Check } from './part.ts'
 import { countRunsToReproduce, runUntilReproduced } from './schism.ts'
 import { digest, root } from './sources.ts'
@@ -52,15 +53,23 @@ export const parseCommands = (page: string): readonly Command[] =>
   })
 
 const folder = join(root, 'docs/discoveries')
+const OVERVIEWS = ['index.md', 'hunts.md']
 
-const discoveries = readdirSync(folder)
-  .filter((file) => file.endsWith('.md') && file !== 'index.md')
-  .flatMap((file) => {
-    const page = file.slice(0, -'.md'.length)
-    const commands = parseCommands(readFileSync(join(folder, file), 'utf8'))
+/** The text of each discovery's page, by its name. */
+export const discoveryPages: ReadonlyMap<string, string> = new Map(
+  readdirSync(folder)
+    .filter((file) => file.endsWith('.md') && !OVERVIEWS.includes(file))
+    .map((file) => [basename(file, '.md'), readFileSync(join(folder, file), 'utf8')]),
+)
+
+/** The discoveries in built-in systems. `other-projects.ts` checks the rest. */
+const discoveries = [...discoveryPages]
+  .filter(([, text]) => parseReplay(text) === undefined)
+  .flatMap(([page, text]) => {
+    const commands = parseCommands(text)
     const expected = expectations[page]
     if (commands.length === 0 || expected === undefined)
-      throw new Error(`${file} needs a command, and an expectation in ${import.meta.filename}`)
+      throw new Error(`${page}.md needs a command, and an expectation in ${import.meta.filename}`)
     return commands.map((command, at) => ({
       name: `discovery ${page}${at === 0 ? '' : ` ${at + 1}`}`,
       ...command,

@@ -1,9 +1,10 @@
 /** Lists the parts of `npm run acceptance`. Systems come from the catalog, so a new one needs a record. */
 import { findPlugInFile, loadPlugIns } from '../../harness/base/catalog.ts'
 import { deployments } from './deployments.ts'
-import { listDiscoveryChecks } from './discoveries.ts'
+import { discoveryPages, listDiscoveryChecks } from './discoveries.ts'
 import { listKnownBugChecks } from './known-bugs.ts'
 import { KNOWN_FAILURES } from './known-failures.ts'
+import { defineOtherProjects } from './other-projects.ts'
 import { otherSuites } from './other-suites.ts'
 import type { Part } from './part.ts'
 import { plantedBugs } from './planted-bugs.ts'
@@ -28,6 +29,7 @@ export const listParts = async (): Promise<readonly Part[]> =>
   [
     ...(await listSystemParts()),
     deployments,
+    defineOtherProjects(discoveryPages),
     otherSuites,
     shop,
     plantedBugs('planted-bugs'),
