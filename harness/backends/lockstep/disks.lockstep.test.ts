@@ -83,6 +83,16 @@ describe('a power failure', () => {
     expect(await countLosses('name broken', 'ext4')).toBe(0)
   })
 
+  test('changes the boot ID of its node only', () =>
+    withDisks(async ({ run, disks }) => {
+      const read = (node: 'a' | 'b') => run(node, 'cat /proc/sys/kernel/random/boot_id')
+      const [a, b] = [await read('a'), await read('b')]
+      expect(await read('a')).toBe(a)
+      await disks.loseUnsynced(['a'])
+      expect(await read('a')).not.toBe(a)
+      expect(await read('b')).toBe(b)
+    }))
+
   test('keeps any combination of the pages of a file', async () => {
     const put = (page: number) =>
       `printf ${page} | dd of=f bs=4096 seek=${page} conv=notrunc status=none`

@@ -76,6 +76,7 @@ ANSWER(probe_disk) {
 
 /* The seed decides what survives, unless there is a list. */
 Loss fail_power(Disk *disk, const char *keeps, uint64_t seed) {
+  disk->power_failures++;
   disk->last_loss.size = 0;
   return *keeps ? cut_power_keeping(disk, keeps) : cut_power(&disk->log, seed);
 }

@@ -104,6 +104,7 @@ typedef struct {
   long room;       /* the bytes that were freed since the disk became full */
   long rate;       /* bytes per second; 0 if there is no limit */
   long busy_until; /* when the syncs so far are done, at that rate */
+  unsigned power_failures;
   Bytes last_loss; /* describes the last power failure, if a plan has chosen its state */
 
   bool is_captured; /* see capture.c */

@@ -2,6 +2,7 @@
  * The files of /proc that show the host's load, mounts or random numbers. The supervisor answers
  * reads of them with fixed texts.
  */
+#include "faults.h"
 #include "files.h"
 #include "network.h"
 #include <fnmatch.h>
@@ -146,6 +147,13 @@ PRINTER(print_interfaces) {
   }
 }
 
+/* Storage engines trust their unsynced writes while this ID stays the same. Some read only its
+ * start. */
+PRINTER(print_boot_id) {
+  unsigned boot = find_disk(reader->process->tree->node)->power_failures;
+  fprintf(out, "%08x-0000-4000-8000-%012x\n", boot, boot);
+}
+
 PRINTER(print_unchanged) { fputs(real, out); }
 
 /* The first pattern that matches counts. */
@@ -159,7 +167,7 @@ static const struct {
     {"/uptime", .print = print_uptime},
     {"/loadavg", .text = "0.00 0.00 0.00 1/100 100\n"},
     {"/sys/kernel/random/uuid", .print = print_uuid},
-    {"/sys/kernel/random/boot_id", .text = "00000000-0000-4000-8000-000000000000\n"},
+    {"/sys/kernel/random/boot_id", .print = print_boot_id},
     {"/[0-9]*/stat", .print = print_process_stat},
     {"/[0-9]*/status", .print = print_process_status},
     {"/[0-9]*/statm", .text = "8192 8192 0 0 0 0 0\n"},
