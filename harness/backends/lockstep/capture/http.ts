@@ -2,6 +2,7 @@
 import { HTTPParser } from 'http-parser-js'
 import type { Protocol } from './packet.ts'
 import { toPrintableText } from './readable.ts'
+import { createFrameReader } from './websocket.ts'
 
 /** Headers that libraries add, and that say nothing about the application. */
 const ROUTINE =
@@ -17,6 +18,7 @@ export const http: Protocol = {
   matches: (first) => /^[A-Z]{3,10} \S+ HTTP\/1\.[01]\r\n/.test(first.toString('latin1', 0, 8192)),
   open: (say) => {
     const methods: string[] = []
+    let isWebSocket = false
     const [requests, answers] = [new HTTPParser('REQUEST'), new HTTPParser('RESPONSE')]
     requests[HTTPParser.kOnHeadersComplete] = ({ method, url, headers }) => {
       methods.push(HTTPParser.methods[method]!)
@@ -24,13 +26,17 @@ export const http: Protocol = {
     }
     answers[HTTPParser.kOnHeadersComplete] = ({ statusCode, statusMessage, headers }) => {
       say([statusCode, statusMessage, ...listHeaders(headers)].join(' '))
+      isWebSocket = statusCode === 101 && headers.some((one) => /^websocket$/i.test(one))
       return statusCode >= 200 && methods.shift() === 'HEAD' ? SKIP_BODY : undefined
     }
     const toReader = (parser: typeof requests) => {
       parser[HTTPParser.kOnBody] = (chunk, start, length) =>
         say(toPrintableText(chunk.subarray(start, start + length)))
+      const readFrames = createFrameReader(say)
       return (bytes: Buffer): void => {
-        if (parser.execute(bytes) !== bytes.length) throw new Error('expected HTTP')
+        const parsed = isWebSocket ? 0 : parser.execute(bytes)
+        if (isWebSocket && typeof parsed === 'number') readFrames(bytes.subarray(parsed))
+        else if (parsed !== bytes.length) throw new Error('expected HTTP')
       }
     }
     return { request: toReader(requests), answer: toReader(answers) }

@@ -1,6 +1,7 @@
 /** Masks the secrets in captured bytes. Each keeps its length, so that the messages around it can still be parsed. */
 import { replaceSecrets } from '../../../base/secrets.ts'
 import type { Packet } from './packet.ts'
+import { unscrambleFrames } from './websocket.ts'
 
 const toStars = (text: string): string => '*'.repeat(text.length)
 
@@ -77,7 +78,7 @@ export const maskPackets = (
   }
   const masked = [...packets]
   for (const places of streams.values()) {
-    const whole = mask(Buffer.concat(places.map((nth) => packets[nth]!.bytes)))
+    const whole = mask(unscrambleFrames(Buffer.concat(places.map((nth) => packets[nth]!.bytes))))
     let end = 0
     for (const nth of places) {
       const start = end

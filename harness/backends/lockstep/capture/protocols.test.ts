@@ -70,6 +70,28 @@ describe('a connection is readable', () => {
     ])
   })
 
+  test('with a WebSocket, without the secrets that its client has scrambled', () => {
+    const upgrade = 'Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n'
+    const key = [1, 2, 3, 4]
+    const login = Buffer.from('{"password":"hunter-22"}').map((byte, at) => byte ^ key[at % 4]!)
+    const frame = Buffer.of(0x81, 0x80 + login.length, ...key, ...login)
+    const long = 'x'.repeat(256)
+    expect(
+      read(
+        ['>', `GET / HTTP/1.1\r\n${upgrade}`],
+        ['<', Buffer.from(`HTTP/1.1 101 OK\r\n${upgrade}\x81\x02hi`, 'latin1')],
+        ['>', frame.subarray(0, 3)],
+        ['>', frame.subarray(3)],
+        ['<', Buffer.from(`\x81\x7e\x01\x00${long}\x89\x00\xc1\x02ab`, 'latin1')],
+      ),
+    ).toEqual([
+      'GET / Upgrade: websocket',
+      '101 OK Upgrade: websocket hi',
+      '{"password":"*********"}',
+      `${long} ping 2 compressed bytes`,
+    ])
+  })
+
   test('with PostgreSQL', () => {
     expect(read(...postgres)).toEqual([
       'connects',

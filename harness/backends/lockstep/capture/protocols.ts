@@ -36,7 +36,7 @@ const openConnection = (
       readers[isFromOpener ? 'request' : 'answer'](bytes)
       return said.splice(0).join(' ')
     } catch {
-      // The connection has switched to another protocol, such as TLS or a WebSocket.
+      // The connection has switched to another protocol, such as TLS.
       readers = undefined
       return [...said, describeUnknown(bytes)].join(' ')
     }
