@@ -33,10 +33,11 @@ export const checkBreakpoints = async (
   const { call, nth, caller } = injection.done
   const name = call === 'any' ? 'call' : call
   const states = await readBreakpoints(cluster, injection)
-  const parts = states.flatMap(({ calls, thread }, index) => {
+  const parts = states.flatMap(({ calls, thread, file }, index) => {
     const node = injection.targets[index]
     if (caller !== undefined && caller !== node) return []
-    if (thread !== undefined) return `thread ${thread} of ${node} reached ${name} ${nth}`
+    const where = file === undefined ? '' : ` (${file})`
+    if (thread !== undefined) return `thread ${thread} of ${node} reached ${name} ${nth}${where}`
     return `${node} has made ${calls} of ${nth} calls${shouldBeSet ? ' so far' : ''}`
   })
   return {

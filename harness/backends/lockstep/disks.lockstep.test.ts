@@ -244,6 +244,7 @@ test.each([
       breakpoint: { action: 'crash', call, nth: 3 },
       calls: 3,
       thread: expect.any(Number),
+      ...(call !== 'send' && { file: 'f' }),
     })
     expect(await run('a', 'cat f')).toBe(stored)
   }),
@@ -259,3 +260,11 @@ test('a held thread waits while the others go on', () =>
     await breakpoints.clear(['hold'])
     expect(await output).toBe('second\nfirst')
   }))
+
+test.each(['write', 'fsync'] as const)('a breakpoint at a %s names its file', (call) =>
+  withDisks(async ({ run, breakpoints }) => {
+    await breakpoints.set(['a'], { action: 'fail', call, nth: 2 })
+    await run('a', 'for name in first second third; do echo text >$name; sync $name; done')
+    expect((await breakpoints.read('a')).file).toBe('second')
+  }),
+)

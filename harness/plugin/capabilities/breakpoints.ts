@@ -36,7 +36,7 @@ export interface BreakpointState {
   readonly calls: number
   /** The ID of the thread that has reached it, if any. */
   readonly thread: number | undefined
-  /** The file that the caller was syncing at `sync-end`, relative to the data folder. */
+  /** The file that the caller was writing or syncing, relative to the data folder. */
   readonly file?: string
   /** After a power failure with `keeps`: the newest 64 of the changes that were unsynced, if there were any. */
   readonly changes?: readonly SettledChange[]

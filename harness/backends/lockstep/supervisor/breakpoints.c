@@ -74,6 +74,16 @@ static bool count_call(const Thread *thread, int fd) {
   return true;
 }
 
+/* A write or a sync also names its file, if its first argument is one. */
+static void count_beginning_call(const Thread *thread, const Breakpoint *breakpoint) {
+  long call = thread->registers.orig_rax;
+  bool has_file = breakpoint->call == WRITE_CALL ? is_write_call(call)
+                                                 : call == SYS_fsync || call == SYS_fdatasync;
+  int copy = has_file ? borrow(thread->process, argument(thread, 0)) : -1;
+  count_call(thread, copy >= 0 && is_on_disk(find_disk(breakpoint->caller), copy) ? copy : -1);
+  if (copy >= 0) close(copy);
+}
+
 /* Whether the node's next call of this kind on its disk must fail. */
 bool is_due_to_fail(const Node *node, int call) {
   const Breakpoint *breakpoint = find_breakpoint(node);
@@ -87,7 +97,7 @@ bool stop_at_breakpoint(Thread *thread) {
   Breakpoint *breakpoint = find_breakpoint(node);
   if (breakpoint->action == NO_ACTION) return false;
   if (is_counting(node) && !thread->faults.has_begun && is_counted(thread, breakpoint))
-    count_call(thread, -1);
+    count_beginning_call(thread, breakpoint);
   if (breakpoint->tid != thread->tid || breakpoint->action == FAIL) return false;
   if (breakpoint->action == HOLD) hold_for_fault(thread, NEVER);
   return true;

@@ -243,7 +243,8 @@ static bool shares_port(const Object *first, const Object *second) {
          a->own.internet.sin6_port && is_same_endpoint(&a->own, &b->own);
 }
 
-/* Whether two Unix sockets have one path: a program has removed the file, and bound a new socket there. */
+/* Whether two Unix sockets have one path: a program has removed the file, and bound a new socket
+ * there. */
 static bool shares_path(const Object *first, const Object *second) {
   return first != second && first->place.path && second->place.path &&
          first->jail == second->jail && !strcmp(first->place.path, second->place.path);
