@@ -26,6 +26,6 @@ test('a call of another node, or a later one, excuses nothing', () => {
 test('a call without which the node got ready only adds a note', () => {
   expect(judge(0, { isSurvived: true })).toMatchObject({
     valid: false,
-    notes: [expect.stringContaining('vmsplice')],
+    notes: [expect.stringMatching(/^probably harmless.*vmsplice/)],
   })
 })

@@ -23,7 +23,10 @@ export const excuseRefusedSyscalls = (check: Checker): Checker =>
     )
     const [last, cause] = [differences.at(-1), differences.findLast((one) => !one.isSurvived)]
     if (last === undefined) return verdict
-    if (cause === undefined) return { ...verdict, notes: [...(verdict.notes ?? []), suspect(last)] }
+    if (cause === undefined) {
+      const note = `probably harmless, because the node became ready afterwards: ${last.message}`
+      return { ...verdict, notes: [...(verdict.notes ?? []), note] }
+    }
     return verdict.valid === 'unknown'
       ? { ...verdict, reason: `${verdict.reason}; ${suspect(cause)}` }
       : { valid: 'unknown', code: 'differs-from-linux', reason: `${summary}; ${suspect(cause)}` }
