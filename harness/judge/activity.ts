@@ -46,6 +46,8 @@ export interface Activity {
   readonly reactions?: Reactions
   /** The executed schedule rounds its times to 10 ms, which is too coarse to repeat a race. Absent if there is no violation. */
   readonly episodeTimes?: readonly EpisodeTimes[]
+  /** When the main phase began in the history, ns. Absent if there is no violation. */
+  readonly mainStartNs?: number
 }
 
 interface JudgedRun extends Pick<Activity, 'assertions'> {
@@ -76,7 +78,10 @@ export const measureActivity = (
     situations,
     ...(assertions.length > 0 && { assertions }),
     calls: verdict.valid === false ? listCalls(run, history) : [],
-    ...(verdict.valid === false && { episodeTimes: listEpisodeTimes(history) }),
+    ...(verdict.valid === false && {
+      episodeTimes: listEpisodeTimes(history),
+      mainStartNs: findStartOf(history, 'main') ?? 0,
+    }),
   }
 }
 

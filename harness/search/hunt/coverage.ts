@@ -18,7 +18,13 @@ export interface RunSummary
   extends Pick<RunRecord, 'seed' | 'workload' | 'nodes'>,
     Omit<
       Activity,
-      'situations' | 'assertions' | 'calls' | 'reactions' | 'episodeTimes' | 'isLeaderInferred'
+      | 'situations'
+      | 'assertions'
+      | 'calls'
+      | 'reactions'
+      | 'episodeTimes'
+      | 'mainStartNs'
+      | 'isLeaderInferred'
     > {
   readonly outcome: Outcome
   /** The simulated duration in seconds. Present only for a simulated run. */
@@ -54,6 +60,7 @@ export class Coverage {
       calls: _,
       reactions: __,
       episodeTimes: ___,
+      mainStartNs: _mainStartNs,
       isLeaderInferred: ____,
       ...numbers
     } = activity

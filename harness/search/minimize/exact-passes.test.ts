@@ -61,48 +61,55 @@ test('tries other seeds for a race before it spends its runs on large candidates
   expect((await minimize(0.005, 12, shows)).length).toBeLessThanOrEqual(10)
 })
 
-test('finds the one fault of a series that the proof needs, without running the series again', async () => {
-  const calls = Array.from({ length: 100 }, (_, value) => ({
-    at: value / 20,
-    thread: 0,
-    f: 'write',
-    key: 0,
-    value,
-  }))
-  const series = Array.from({ length: 40 }, (_, nth) => ({
-    at: nth / 10,
-    for: 0.001,
-    fault: 'lose-answer',
-    plan: { request: `request ${nth}` },
-  }))
-  const toViolation = (run: RunRecord) => {
-    const executed = run.schedule.episodes.map((planned) => ({
-      at: planned.at,
-      installMs: 10,
-      planned,
-      evidence: { held: true },
+test.each([
+  ['a proof', { ops: [40] }, 5, [40]],
+  ['a crash', { ops: [], time: 3.31e9 }, 1, [37, 38, 39, 40, 41, 42, 43, 44, 45, 46]],
+])(
+  'finds the one fault of a series that %s needs, without running the series again',
+  async (_, anomaly, maxRuns, values) => {
+    const calls = Array.from({ length: 100 }, (_, value) => ({
+      at: value / 20,
+      thread: 0,
+      f: 'write',
+      key: 0,
+      value,
     }))
-    const numbered = run.schedule.calls!.map((call) => ({ ...call, index: call.value }))
-    return {
-      run,
-      calls: numbered,
-      executed: { executed },
-      anomaly: { ops: [40] },
-    } as unknown as Violation
-  }
-  const shows = ({ schedule: { episodes } }: RunRecord) =>
-    episodes.length === 1 && Object(episodes[0]!.plan).request === 'request 23'
-  const found = toViolation(withEpisodes(withCalls(planned, calls), series))
-  const { smallest } = await minimizeWith(exactStrategy, found, {
-    catalog,
-    maxRuns: 5,
-    show: (one) => (shows(one) ? toViolation(one) : undefined),
-  })
-  expect(smallest.run.schedule).toMatchObject({
-    calls: [{ value: 40 }],
-    episodes: [{ plan: { request: 'request 23' } }],
-  })
-})
+    const series = Array.from({ length: 40 }, (_, nth) => ({
+      at: nth / 10,
+      for: 0.001,
+      fault: 'lose-answer',
+      plan: { request: `request ${nth}` },
+    }))
+    const toViolation = (run: RunRecord) => {
+      const executed = run.schedule.episodes.map((planned) => ({
+        at: planned.at,
+        installMs: 10,
+        planned,
+        evidence: { held: true },
+      }))
+      const numbered = run.schedule.calls!.map((call) => ({ ...call, index: call.value }))
+      return {
+        run,
+        calls: numbered,
+        executed: { executed },
+        anomaly,
+        result: { activity: { mainStartNs: 1e9 } },
+      } as unknown as Violation
+    }
+    const shows = ({ schedule: { episodes } }: RunRecord) =>
+      episodes.length === 1 && Object(episodes[0]!.plan).request === 'request 23'
+    const found = toViolation(withEpisodes(withCalls(planned, calls), series))
+    const { smallest } = await minimizeWith(exactStrategy, found, {
+      catalog,
+      maxRuns,
+      show: (one) => (shows(one) ? toViolation(one) : undefined),
+    })
+    expect(smallest.run.schedule).toMatchObject({
+      calls: values.map((value) => ({ value })),
+      episodes: [{ plan: { request: 'request 23' } }],
+    })
+  },
+)
 
 /** A run of 20 s with ten partitions. It shows the anomaly if `shows` says so; `ops` are the calls of its proof. */
 const minimizeRounds = (

@@ -5,12 +5,22 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { RunRecord } from '../../../results/run.ts'
 import type { PlannedCall } from '../../../results/schedule.ts'
-import type { Minimizer, MinimizerPass, MinimizerStrategy } from './minimizer.ts'
+import {
+  BRIEF_S,
+  keepBriefFaultsBeforeCrash,
+  keepOneBriefFault,
+  MOST_EPISODES,
+} from './brief-faults.ts'
+import type {
+  CandidateGenerator,
+  Minimizer,
+  MinimizerPass,
+  MinimizerStrategy,
+} from './minimizer.ts'
 import {
   findProofCalls,
   findSetupCalls,
   replaceTriggers,
-  roundToTenthMs,
   shorterFaults,
   shorterGaps,
   truncateRun,
@@ -22,15 +32,12 @@ import {
 import { measureRunSize, sizeScore, TARGET_SIZE } from './size.ts'
 import type { Violation } from './violation.ts'
 
-const MOST_EPISODES = 2
 /** If the run stays large, candidates are tried with up to this many seeds, each of which perturbs the timing differently. */
 const MAX_SEEDS = 16
 const RACE_SEEDS = 8
 const NARROWING_ROUNDS = 5
 /** A narrower plan tends to show the violation sooner. So it is first tried in a run of this length, s. */
 const BEGINNING_S = 4
-
-type CandidateGenerator = (found: Violation) => readonly RunRecord[]
 
 /**
  * Runs the candidates that `steps` generate, and keeps the first smaller one that reproduces the anomaly.
@@ -76,6 +83,7 @@ const shortenEnd: MinimizerPass = async (minimizer) => {
 const removeCallsAndFaults: MinimizerPass = async (minimizer) => {
   const steps = [
     keepOneBriefFault,
+    keepBriefFaultsBeforeCrash,
     keepProof(0),
     withoutFaults,
     keepKeysOfProof,
@@ -233,30 +241,6 @@ const keepProof =
       })
       .map((candidate) => withSetupCall(candidate, findSetupCalls(calls)))
   }
-
-/** An episode of at most this length acts at one instant, s. */
-const BRIEF_S = 0.01
-const MAX_SUSPECTS = 12
-
-/**
- * Tries the calls of the proof with each brief fault that has acted after the first of them. Such a fault waits for its request, and
- * the later ones wait for it. So a whole series of them does not work with fewer calls.
- */
-const keepOneBriefFault: CandidateGenerator = (found) => {
-  const { run, calls, executed } = found
-  const proving = findProofCalls(found)
-  const brief = run.schedule.episodes.filter(({ for: length }) => length <= BRIEF_S)
-  if (brief.length <= MOST_EPISODES || proving.length === 0) return []
-  const beginS = proving[0]!.at
-  return executed.executed
-    .flatMap((one) => ('skipped' in one || one.planned.for > BRIEF_S ? [] : one))
-    .filter(({ at, installMs, evidence }) => evidence.held && at + installMs / 1000 >= beginS)
-    .slice(0, MAX_SUSPECTS)
-    .map(({ at, planned }) =>
-      withEpisodes(withCalls(run, proving), [{ ...planned, at: roundToTenthMs(at) }]),
-    )
-    .map((candidate) => withSetupCall(withoutInitialDelay(candidate), findSetupCalls(calls)))
-}
 
 /** Calls that begin within this many seconds of each other may race. Calls that are `APART_S` seconds apart do not. */
 const RACE_S = 0.02

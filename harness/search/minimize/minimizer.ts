@@ -17,6 +17,9 @@ export type MinimizerPass = (minimizer: Minimizer) => Promise<unknown>
 /** Returns smaller variants of a run, the largest reduction first. */
 export type Reduction = (run: RunRecord) => readonly RunRecord[]
 
+/** Like a reduction, but it also sees what happened in the run. */
+export type CandidateGenerator = (found: Violation) => readonly RunRecord[]
+
 export interface MinimizerStrategy {
   readonly passes: readonly MinimizerPass[]
   /** Whether to skip `candidate` because `failed` did not reproduce the anomaly. */
