@@ -71,6 +71,7 @@ describe('the options of a run', () => {
     ['election-ms', '', '--option election-ms=: expected an integer from 10 to 10000 (ms)'],
     ['values', 'many', '--option values=many: expected unique or few'],
     ['electionMs', '50', '--option electionMs: unknown; did you mean "election-ms"?'],
+    ['timeLimit', '1', '--option timeLimit: unknown; a run has a separate option --time-limit'],
     ['constructor', '1', '--option constructor: unknown; known: bug, '],
     ['__proto__', '1', '--option __proto__: unknown; known: bug, '],
   ])('reject %s=%s with a usage error', (name, text, message) => {

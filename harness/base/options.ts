@@ -8,6 +8,7 @@ import {
   type OptionDeclarations,
   parseOption,
 } from '../../checkers/core/options.ts'
+import { parameterNames, toOptionName } from '../../results/run-parameters.ts'
 import type { Options, OptionTexts, OptionValues } from '../plugin/options.ts'
 import { UsageError } from './errors.ts'
 import { formatDidYouMean } from './suggestion.ts'
@@ -31,10 +32,12 @@ export function parseOptions(
 ): DeclaredValues {
   const names = Object.keys(declared)
   const unknown = Object.keys(given).find((name) => !names.includes(name))
-  if (unknown !== undefined)
-    throw new UsageError(
-      `${place} ${unknown}: unknown${formatDidYouMean(toKebabCase(unknown), names)}`,
-    )
+  if (unknown !== undefined) {
+    const name = toKebabCase(unknown)
+    const isOfRun = place === '--option' && parameterNames.map(toOptionName).includes(name)
+    const hint = isOfRun ? `; a run has a separate option --${name}` : ''
+    throw new UsageError(`${place} ${unknown}: unknown${hint}${formatDidYouMean(name, names)}`)
+  }
   const values = Object.entries(declared).map(([name, declaration]) => {
     if (!Object.hasOwn(given, name)) return [name, declaration.default]
     const parsed = parseOption(declaration, given[name]!)

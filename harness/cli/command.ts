@@ -236,3 +236,7 @@ export const printJson = (document: object): void =>
 
 /** Prints a line that the user must see, also with `--quiet` or `--json`. */
 export const warn = (line: string): void => console.error(`schism: ${sanitizeText(line)}`)
+
+/** Matches the stray word in `--time-limit 2 min`. */
+export const TIME_UNIT = /^(ms|s|m|h|(sec|second|min|minute|hour)s?)$/
+export const DURATION_HINT = 'write a duration as one word, such as 30s or 5m'

@@ -295,6 +295,7 @@ describe('the CLI', () => {
     [['test', '--duration', '5'], /^unknown option --duration; did you mean "--time-limit"\?$/],
     [['test', '-seed', '5'], /^unknown option -seed; did you mean "--seed"\?$/],
     [['test', '--zzz'], /^unknown option --zzz; "schism test --help" lists the options$/],
+    [['test', 'raft', '--time-limit', '2', 'min'], /write a duration as one word/],
     [['test', 'raft', '-f', 'kill', 'pause'], /separate the values by commas: -f kill,pause$/],
     [['test', '--backend', 'simulation'], /^--backend simulation: unknown; did you mean "sim"\?$/],
     [['test', 'compose.yaml'], /^compose.yaml: expected a test file that names this file/],

@@ -10,7 +10,9 @@ import {
   type CommandOption,
   commonOptions,
   DASH_PLACEHOLDER,
+  DURATION_HINT,
   listOptions,
+  TIME_UNIT,
   toYargsModule,
 } from './command.ts'
 import { commands } from './commands.ts'
@@ -97,15 +99,20 @@ const explainParseError = (
   if (bare !== undefined) return `--${bare}: expected a value`
   const [, , given] = /^Unknown (argument|command)s?: ([^,]+)/.exec(message) ?? []
   if (given === undefined) return message.replaceAll(/\s*\n\s*/g, ' ')
-  const [option, first] = argv.slice(argv.lastIndexOf(given) - 2)
-  const isList = ['--faults', '-f', '--service', '--hosts'].includes(option ?? '')
-  const isPair = ['--option', '-o'].includes(option ?? '') && !first?.includes('=')
-  const hint = isList
-    ? `; separate the values by commas: ${option} ${first},${given}`
-    : isPair
-      ? `; expected KEY=VALUE: ${option} ${first}=${given}`
-      : ''
-  return `unexpected argument ${JSON.stringify(given === DASH_PLACEHOLDER ? '-' : given)}${hint}`
+  return `unexpected argument ${JSON.stringify(given === DASH_PLACEHOLDER ? '-' : given)}${explainStrayWord(given, argv)}`
+}
+
+/** A stray word is often the second half of an option's value. */
+const explainStrayWord = (given: string, argv: readonly string[]): string => {
+  const [option = '', first] = argv.slice(argv.lastIndexOf(given) - 2)
+  if (['--faults', '-f', '--service', '--hosts'].includes(option))
+    return `; separate the values by commas: ${option} ${first},${given}`
+  if (['--option', '-o'].includes(option) && !first?.includes('='))
+    return `; expected KEY=VALUE: ${option} ${first}=${given}`
+  if (TIME_UNIT.test(given)) return `; ${DURATION_HINT}`
+  return argv.some((word) => word.startsWith('--program'))
+    ? '; if it is part of the command of --program, put that command in quotes'
+    : ''
 }
 
 /** `--no-color` is the option `color`, and `-wset` is `-w set`. A long name with one dash, such as `-seed`, is unknown. */

@@ -67,6 +67,8 @@ describe('a user-defined system is rejected with a one-line error for', () => {
 describe('conflicting or incomplete system options', () => {
   test.each([
     ['--client redis', /--client: only works with --compose or --hosts$/],
+    ['--program node a.js', /in quotes: --program 'node a\.js'$/],
+    ['--program go run .', /put that command in quotes$/],
     ['etcd --compose a.yml', /cannot be combined with the system etcd$/],
     ['--compose a.yml --service a', /--compose a\.yml: expected --client and one of .*http/],
     ['--compose a.yml --service a --client redis --port 0', /--port 0: expected/],

@@ -6,7 +6,13 @@ import { listPlugInNames } from '../base/catalog.ts'
 import { UsageError } from '../base/errors.ts'
 import type { SystemRequest } from '../commands/system.ts'
 import { findTestFile, suggestTestFile } from '../targets/test-file.ts'
-import { type Arguments, type CommandOptions, splitLists } from './command.ts'
+import {
+  type Arguments,
+  type CommandOptions,
+  DURATION_HINT,
+  splitLists,
+  TIME_UNIT,
+} from './command.ts'
 import { parsePlugInOptions, type planOption, type plugInOptions } from './shared-options.ts'
 
 export const systemArgument = {
@@ -149,6 +155,10 @@ export const parseSystem = (args: SystemArguments): UserSystem => {
   const given = all.filter((option) => valuesOf(option).length > 0)
   const [way, other] = given.filter((option) => option in companions)
   const place = way && `--${way} ${valuesOf(way)[0]}`
+  if (way === 'program' && system !== undefined && !listPlugInNames('systems').includes(system))
+    throw new UsageError(
+      `unexpected argument "${system}"; put a command in quotes: --program '${args.program} ${system}'`,
+    )
   if (way !== undefined && (other ?? system) !== undefined)
     throw new UsageError(
       `${place}: cannot be combined with ${other === undefined ? `the system ${system}` : `--${other}`}`,
@@ -219,10 +229,8 @@ const refuseStrayValue = (system: string, { parameters: { faults } }: SystemArgu
     throw new UsageError(
       `${system} is a fault; separate faults by commas: --faults ${faults.join()},${system}`,
     )
-  if (/^(ms|s|m|h|(sec|second|min|minute|hour)s?)$/.test(system))
-    throw new UsageError(
-      `unexpected argument "${system}"; write a duration as one word, such as 30s or 5m`,
-    )
+  if (TIME_UNIT.test(system))
+    throw new UsageError(`unexpected argument "${system}"; ${DURATION_HINT}`)
   return system
 }
 

@@ -10,6 +10,7 @@ import { OptionError } from './choose.ts'
 import { weakerModels } from './infer-model.ts'
 import { inferInitialValue } from './initial-value.ts'
 import type { CheckerChoice, JudgeInput } from './input.ts'
+import { noteIndefiniteFailure, noteMismatchedTypes } from './recording-mistakes.ts'
 import { selectCheckers } from './select.ts'
 
 /**
@@ -46,6 +47,8 @@ export const noteAssumptions = async (
   const doubts = [
     await doubtOnFailures(choice, history, judgedBy),
     await doubtOnBeginning(choice, history, judgedBy),
+    noteIndefiniteFailure(history),
+    noteMismatchedTypes(history),
   ].filter((doubt) => doubt !== undefined)
   return { ...verdict, notes: [...verdict.notes, ...doubts] }
 }

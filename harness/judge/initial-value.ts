@@ -5,10 +5,10 @@ import { primitive } from '../../checkers/core/model.ts'
 /** An access to an object: an operation, or a micro-operation of a transaction. */
 type Access = readonly [f: string, object: unknown, value: unknown]
 
-const accessesOf = ({ f, key, value }: HistoryEvent): readonly Access[] =>
+export const accessesOf = ({ f, key, value }: HistoryEvent): readonly Access[] =>
   f === 'txn' && Array.isArray(value) ? value : [[f, key, value]]
 
-const reads = ['read', 'r', 'get']
+export const reads = ['read', 'r', 'get']
 /** Operations whose effect does not depend on the previous state. */
 const writes = ['write', 'w', 'put']
 

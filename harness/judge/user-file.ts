@@ -21,11 +21,18 @@ export const looksLikeFile = (word: string): boolean =>
 
 export type Exports = Readonly<Record<string, unknown>>
 
-/** Imports a TypeScript or JavaScript file. @throws UsageError naming the file and the line */
-export const importFile = async (path: string): Promise<Exports> => {
+/**
+ * Imports a TypeScript or JavaScript file.
+ * @param expected if given, a file without exports is refused before it runs, because a program may wait for input forever
+ * @throws UsageError naming the file and the line
+ */
+export const importFile = async (path: string, expected?: string): Promise<Exports> => {
   const file = resolve(path)
   if (!existsSync(file)) throw new UsageError(`${path}: no such file`)
-  return load(path, await textOf(path, file))
+  const text = await textOf(path, file)
+  if (expected !== undefined && !/\bexport\b(?!\s*\{\s*\})/.test(text))
+    throw new UsageError(`${path}: exports nothing, expected ${expected}`)
+  return load(path, text)
 }
 
 const root = resolve(import.meta.dirname, '..', '..')
@@ -72,6 +79,8 @@ const explainLoadError = (error: unknown): string => {
     return 'found require, expected import … from and export default'
   const [, name] =
     /\/(?:dist\/packed|harness)\/.* does not provide an export named '(\w+)'/.exec(message) ?? []
+  if (name === 'defineConfig')
+    return 'schism has no defineConfig; expected a plain object: export default { runs: […] }'
   return name === undefined
     ? message
     : `${name} is not in this entry of schism; defineTest and the invariants are in 'schism/test', and docs/reference/api lists the rest`

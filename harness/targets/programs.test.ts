@@ -82,6 +82,12 @@ test.each([
   },
 )
 
+test('a node that ignores the topology is a set-up error', async () => {
+  expect(
+    await run(writeNode('if (body.type === "topology") return'), '-w broadcast --node-count 1'),
+  ).toMatch(/^253 SET-UP ERROR .*expected topology_ok/)
+})
+
 test.each([
   [
     'prints garbage',

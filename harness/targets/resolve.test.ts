@@ -296,7 +296,12 @@ describe('a system file', () => {
       'export default { summary: 5 }',
       /a-file\.ts: summary: expected text, found number/,
     ],
-    ['that throws', 'throw new Error("no luck")', /a-file\.ts: cannot be loaded: no luck/],
+    ['that is a program', 'await new Promise(() => {})', /exports nothing, .*use --program/],
+    [
+      'that throws',
+      'export default {}; throw new Error("no luck")',
+      /a-file\.ts: cannot be loaded: no luck/,
+    ],
     [
       'whose package is missing',
       'import "no-such-package"',

@@ -95,7 +95,10 @@ const findSystem = async (
     const system = requirePlugIn('system', catalog.systems, given)
     return { spec: { system: given }, system, catalog, source, remarks: [] }
   }
-  const exports = await importFile(at(given))
+  const exports = await importFile(
+    at(given),
+    `a test or a system as its default export; for a Maelstrom program, use --program ${given}`,
+  )
   if (isTest(exports.default)) {
     const extended = addDefinitions(catalog, at(given), exports)
     return findTestSystem(exports.default, { given, file: at(given) }, extended, variables)

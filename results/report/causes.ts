@@ -34,7 +34,8 @@ export const OPERATION_CAUSES: readonly Cause[] = [
   {
     pattern: status('400|403|415|422'),
     advice:
-      'The service rejects the request itself: compare its body, headers and user with what the route expects.',
+      'The service rejects the request itself: compare its body, headers and user with what the route expects. ' +
+      'In a test file, pass the body as an object: app.post encodes it as JSON.',
   },
   {
     pattern: status('500'),
@@ -76,7 +77,8 @@ export const RUN_CAUSES: readonly Cause[] = [
       'Correct the client program; its output is above. docs/guides/stdio-client.md describes what it must print.',
   },
   {
-    pattern: /^\S+ (printed .*: expected |did not answer init |answered init with )/,
+    pattern:
+      /^\S+ (printed .*: expected |did not answer init |answered init with |(did not answer|answered) .*: expected \w+_ok)/,
     advice:
       'Correct the program, as the first line says. docs/reference/maelstrom.md describes its messages.',
   },

@@ -256,6 +256,7 @@ describe('a configuration file', () => {
     ['broken.json', '{ "runs": [', /broken\.json: not JSON: /],
     ['broken.ts', 'export default {\n  runs: [ oh no ]\n}', /broken\.ts:2:\d+: /],
     ['empty.ts', 'export const x = 1', /empty\.ts: expected a configuration as its default export/],
+    ['flat.json', '{"system": "raft"}', /system: unknown; it belongs in a run/],
     ['throws.ts', 'throw new Error("on purpose")', /throws\.ts: .*on purpose/],
   ])('is rejected with a reason if it is missing or malformed: %s', async (name, text, message) => {
     const path = text === undefined ? join(folder, name) : file(name, text)

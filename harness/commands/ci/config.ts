@@ -222,7 +222,9 @@ export const parseSettings = <T>(
   const hint =
     known.includes('system') && ofSystem.includes(key)
       ? `; it belongs in the system, as in system: { ${key}: … }`
-      : formatDidYouMean(key, known)
+      : Object.hasOwn(entryFields, key) && fieldsAt(place) === configFields
+        ? `; it belongs in a run, as in runs: [{ ${key}: … }]`
+        : formatDidYouMean(key, known)
   throw new UsageError(`${source}: ${[...place, key].join('.')}: unknown${hint}`)
 }
 

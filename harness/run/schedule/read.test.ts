@@ -123,6 +123,8 @@ describe('a schedule from a file', () => {
       { episodes: [{ at: 1, for: 1, fault: 'kill' }] },
       /0\.plan: found nothing, expected the fault's settings, as in/,
     ],
+    ['a bare list', '[]', /for example \{"episodes"/],
+    ['a trigger as text', { episodes: [episode({ until: 'healed' })] }, /until: .*example \{"on"/],
     ['no episodes', {}, /episodes: expected array, found nothing/],
     [
       'a field of the wrong type',

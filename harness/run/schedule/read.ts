@@ -27,8 +27,21 @@ export const readSchedule = (file: string, system: string, context: ScheduleCont
 const explainMissingPlan = (issue: string): string =>
   issue.replace(
     /(?<=\.plan: )expected string or .*, found nothing$/,
-    `found nothing, expected the fault's settings, as in "fault": "kill", "plan": {"targets": ["n1"]}`,
+    `found nothing, expected the fault's settings, as in "fault": "kill", "plan": {"targets": ["n1"]}` +
+      '; a schedule has no short forms such as kill:n1',
   )
+
+/** Examples for the parts of a schedule, by the issue that a wrong type causes there. */
+const EXAMPLES: readonly (readonly [RegExp, string])[] = [
+  [/^(expected object|episodes: expected array)/, '{"episodes": [{"at": 1, "for": 2, …}]}'],
+  [/\.(when|until|aim): expected object/, '{"on": "leader-change"}'],
+  [/\.(at|for|lasts|plus|within): expected number/, '1.5 (in seconds)'],
+]
+
+const addExample = (issue: string): string => {
+  const [, example] = EXAMPLES.find(([pattern]) => pattern.test(issue)) ?? []
+  return example === undefined ? issue : `${issue}; for example ${example}`
+}
 
 const readContent = (file: string): Schedule => {
   const found = readJson(file)
@@ -42,7 +55,7 @@ const readContent = (file: string): Schedule => {
   const result = schedule.safeParse(isWithin ? found.schedule : found)
   if (!result.success)
     throw new UsageErrors(
-      formatIssues(result.error).map((line) => `${file}: ${explainMissingPlan(line)}`),
+      formatIssues(result.error).map((line) => `${file}: ${addExample(explainMissingPlan(line))}`),
     )
   const { system, title } = isWithin
     ? (found as Readonly<Record<string, unknown>>)

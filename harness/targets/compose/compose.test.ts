@@ -252,6 +252,7 @@ describe('an invalid compose file is rejected with a precise message', () => {
   test.each([
     ['services:\n  a:\n    image: [\n', /^file:4:1: .*flow sequence/i],
     ['services:\n  a: {image: x}\n  a: {image: y}\n', /^file:3:3: Map keys must be unique/],
+    ['services:\n  a: {image: x}\n  ports: [80]', /services\.ports: .*check the indentation/],
     ['services: [a]', /^file:1:1: services: expected a map from names to services/],
     ['version: "3"\n', /^file: services: expected at least one service/],
     ['', /^file: .*expected object/],

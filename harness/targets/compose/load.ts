@@ -16,9 +16,15 @@ import { withAbsoluteFile, withAbsolutePaths } from './paths.ts'
 
 const named = (what: string) =>
   z
-    .record(z.string(), z.record(z.string(), z.unknown()), {
-      error: `expected a map from names to ${what}`,
-    })
+    .record(
+      z.string(),
+      z.record(z.string(), z.unknown(), {
+        error: `expected a map of settings, because this key names one of the ${what}; check the indentation`,
+      }),
+      {
+        error: `expected a map from names to ${what}`,
+      },
+    )
     .nullish()
     .transform((found): Readonly<Record<string, YamlMap>> => found ?? {})
 const emptyOrNamed = (what: string) =>

@@ -250,6 +250,7 @@ class ProcessCluster {
         node.fail(`answered ${body.type} with ${answer.type}: expected ${body.type}_ok`)
       // During the run, a timeout means that a restarted node has not recovered. It is not a protocol violation.
       else if (this.observe !== undefined) this.unready.set(name, `${name} ${late}`)
+      else if (body !== init) node.fail(`${late}: expected ${body.type}_ok with "in_reply_to"`)
       else
         node.fail(`${late} (flush standard output after each line, and answer with "in_reply_to")`)
       return
