@@ -156,7 +156,7 @@ const specifyHunt = async (
   const { seed: _, backend: asked, workload, ...given } = request.parameters
   const { planFile, options, withoutFaults } = request
   for (const name of withoutFaults ?? []) requirePlugIn('fault', found.catalog.faults, name)
-  if (withoutFaults && findScheduleSource(planFile, given) !== undefined)
+  if (withoutFaults?.length && findScheduleSource(planFile, given) !== undefined)
     throw new UsageError(
       '--without-faults: found it together with faults or a plan, expected only one of them',
     )
