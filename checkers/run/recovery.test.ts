@@ -96,6 +96,15 @@ describe('a system that is not ready at the end', () => {
     )
   })
 
+  test('is unknown if a replica has not answered since its disk was full, while the others serve', () => {
+    const parts = [read(1), episode(2, 3, { fault: 'disk-full' }), unready(60_000)]
+    const othersServe = probe({ nodes: { n1: silent, n2: serving } })
+    expect(judge(...parts, othersServe)).toMatchObject({ valid: 'unknown', code: 'not-recovered' })
+    expect(judge(...parts, read(4), othersServe)).toMatchObject(noProgress)
+    expect(judge(...parts, oneSilent)).toMatchObject(noProgress)
+    expect(judge(...parts, probe())).toMatchObject(noProgress)
+  })
+
   test('is unknown (faults-beyond-tolerance) if a node exits after a fault that tears files', () => {
     const exit = observationEvents(11, { kind: 'exit', node: 'n1', exitCode: 1 })
     const verdict = judge(read(1), episode(2, 3, { harm: 'tears-data' }), exit, unready(500))

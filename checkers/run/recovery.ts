@@ -152,7 +152,7 @@ const judgeFailure = (
   detail?: string,
 ): Verdict => {
   const description = `${failure}${quoteLog(history, silent)}${detail === undefined ? '' : `; ${detail}`}`
-  const excuse = findExcuse(history, description)
+  const excuse = findExcuse(history, description) ?? excuseFullDisk(history, description, silent)
   if (excuse !== undefined) return excuse
   const faults = readEpisodes(history).length
   const when = faults === 0 ? 'without any fault' : `after ${pluralize(faults, 'healed fault')}`
@@ -182,6 +182,27 @@ const findExcuse = (history: History, failure: string): Verdict | undefined => {
   const measured = `a load of ${loadPerCore} per core, timers late ${Math.round(100 * lateShare)} % of the time`
   const reason = `the host was starved (${measured}), and ${failure}`
   return { valid: 'unknown', code: 'starved-host', reason }
+}
+
+/** A replica may exit when its disk is full. It may just as well stop serving until a restart, as OVSDB does, if the others go on. */
+const excuseFullDisk = (
+  history: History,
+  failure: string,
+  silent: readonly string[],
+): Verdict | undefined => {
+  const probe = findObservations(history, 'probe').find(hasCounts)
+  const doOthersServe = Object.values(probe?.nodes ?? {}).some(({ answers }) => answers > 0)
+  const fullDisks = readEpisodes(history).filter(({ fault }) => fault === 'disk-full')
+  const hasStoppedAtFullDisk = (node: string): boolean => {
+    const last = findLastAnswer(history, [node])
+    const lastAt = last === undefined ? 0 : history.columns.time[last]!
+    return fullDisks.some(
+      ({ targets, healedAt = 0 }) => targets.includes(node) && lastAt <= healedAt,
+    )
+  }
+  return doOthersServe && silent.every(hasStoppedAtFullDisk)
+    ? notRecovered(`a replica may need a restart after the fault disk-full, and ${failure}`)
+    : undefined
 }
 
 /** Quotes an error from the log of one of these nodes, or else of any node. Returns an empty string if no error was logged. */

@@ -31,6 +31,7 @@ export const read = (at: number, { node = 'n1', key = 0, error }: ReadSettings =
 }
 
 export interface EpisodeSettings {
+  readonly fault?: string
   readonly episode?: number
   readonly targets?: readonly string[]
   readonly harm?: FaultHarm
@@ -46,7 +47,7 @@ export const episode = (from: number, to: number, settings: EpisodeSettings = {}
     time: at * 1e9,
     process: 'nemesis',
     type,
-    f: 'harm',
+    f: settings.fault ?? 'harm',
     value: { episode, ...value },
   })
   return [
