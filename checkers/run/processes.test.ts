@@ -80,6 +80,10 @@ test.each([
   ['at startup during a partition', [partition, exit(15, { upMs: 1000 })]],
   ['of a supervised node during a partition', [partition, exit(15, supervised)]],
   ['of a supervised node with exit code 0', [exit(2, { ...supervised, exitCode: 0 })]],
+  [
+    'of a supervised node with exit code 0 after it has logged an exception',
+    [partition, exit(15, { ...supervised, exitCode: 0, hasFatalError: true })],
+  ],
 ])('an exit %s is reported as a note, not as a crash', (_, parts) => {
   expect(judge(...parts)).toMatchObject({
     valid: true,

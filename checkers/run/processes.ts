@@ -112,7 +112,8 @@ const findExcuse = (
     return `a server may refuse a file that the fault ${formatEpisodeName(tearing)} has torn`
   const isSupervised = exit.isSupervised === true
   const fault = episodes.findLast((episode) => wasExposedTo(exit, episode))
-  if (isSupervised && isOrderly(exit) && (fault !== undefined || exit.exitCode === 0))
+  // Exit code 0 shows that the process has handled any exception in its log.
+  if (isSupervised && (exit.exitCode === 0 || (isOrderly(exit) && fault !== undefined)))
     return 'the node expects a supervisor to restart it'
   if (fault === undefined || !(isSupervised || isOrderly(exit))) return undefined
   return hasFailedToStart(exit, fault, history)
