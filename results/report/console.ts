@@ -31,7 +31,7 @@ import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from '
 import { MESSAGE_LOG } from './message-lines.ts'
 import { buildProof, formatOperationCells, operationHeaders, type Proof } from './proof.ts'
 import { describeProofContext } from './proof-context.ts'
-import { listRuleTexts, ruleLabels } from './rules.ts'
+import { listBrokenRules, listRuleTexts, ruleLabels } from './rules.ts'
 import { countLeaderChanges, type FaultView } from './run-events.ts'
 import { listSentStatements } from './statements.ts'
 import { buildStory, type Evidence, type Story } from './story/story.ts'
@@ -151,8 +151,11 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
   const { kept, broken, open } = verdict.valid === false ? summarizeLevels(findings) : {}
   const isPlaced = kept !== undefined && broken !== undefined
   const promised = formatPromise(findings)
-  const listRules = (status: JudgedRule['status']): readonly string[] =>
-    listRuleTexts(verdict.rules, status).flatMap((text, nth) =>
+  const listRules = (
+    status: JudgedRule['status'],
+    texts = listRuleTexts(verdict.rules, status),
+  ): readonly string[] =>
+    texts.flatMap((text, nth) =>
       // A hanging indent shows where each rule begins.
       wrap(text, WIDTH - LABEL_WIDTH - 2).map(
         (part, line) =>
@@ -162,7 +165,7 @@ const summaryLines = (findings: ReportInput): readonly string[] => {
   return [
     ...labelled('tested', run === undefined ? [] : [describeRun(run)]),
     ...labelled('promised', promised === undefined ? [] : [promised]),
-    ...listRules('broken'),
+    ...listRules('broken', listBrokenRules(verdict)),
     ...labelled('found', listFindingSummaries(findings)),
     // A proof, or a mistake in the test, matters more than the rules that held.
     ...(verdict.valid === false || neverStarted(findings) || hasUserTestError(findings)

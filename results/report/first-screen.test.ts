@@ -237,3 +237,20 @@ describe('the error of a node', () => {
     expect(overview.notes).toEqual([place, notes[1]])
   })
 })
+
+test('the first broken rule is that of the first anomaly', () => {
+  const anomaly = set.verdict.anomalies[0]!
+  const rules = ['earlier', 'later'].map((name) => ({
+    checker: anomaly.checker,
+    name,
+    says: name,
+    source: 'a paper',
+    situation: '',
+    status: 'broken' as const,
+  }))
+  const anomalies = ['later', 'earlier'].map((rule) => ({ ...anomaly, rule }))
+  expect(screen(set, { rules, anomalies }).brokenRules).toEqual([
+    'later (a paper)',
+    'earlier (a paper)',
+  ])
+})

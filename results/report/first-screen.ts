@@ -23,7 +23,7 @@ import {
   listPassedCheckers,
 } from './headline.ts'
 import type { LogLine } from './log-excerpt.ts'
-import { listRuleTexts, mergeRules, ruleLabels } from './rules.ts'
+import { listBrokenRules, listRuleTexts, mergeRules, ruleLabels } from './rules.ts'
 import { formatCount, printableLine } from './text.ts'
 
 export type VerdictOverview = ReturnType<typeof buildVerdictOverview>
@@ -57,7 +57,7 @@ export const buildVerdictOverview = (findings: ReportInput, lastLines: readonly 
     reasons: hasStarted ? undecided(findings) : [],
     advice: isSettled ? [] : suggestNextSteps(findings),
     promised: formatPromise(findings),
-    brokenRules: listRuleTexts(verdict.rules, 'broken'),
+    brokenRules: listBrokenRules(verdict),
     untestedRules: hasStarted && !isViolated ? listRuleTexts(verdict.rules, 'not-tested') : [],
     /** The rows of the table of all rules. */
     rules: mergeRules(hasStarted ? (verdict.rules ?? []) : []).map(

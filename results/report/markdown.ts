@@ -7,7 +7,7 @@ import { findMarkedOperation } from './graph.ts'
 import { formatPromise, headline } from './headline.ts'
 import { buildProof, formatOperationCells, operationHeaders, type Proof } from './proof.ts'
 import { describeProofContext } from './proof-context.ts'
-import { listRuleTexts } from './rules.ts'
+import { listBrokenRules } from './rules.ts'
 import { listSentStatements } from './statements.ts'
 import { buildStory } from './story/story.ts'
 import { describeRow, describeStory } from './story/story-text.ts'
@@ -55,7 +55,7 @@ export const markdownReport = (report: ConsoleReport & { readonly run: RunRecord
   const { heading, faults } = describeProofContext(proof, true)
   const facts = {
     Found: `${printableLine(anomaly.type, 60)}: ${printableLine(anomaly.summary, 1000)}`,
-    'Broken rule': listRuleTexts(verdict.rules, 'broken')[0],
+    'Broken rule': listBrokenRules(verdict)[0],
     Promised: formatPromise(findings),
     Tested: `${describeSystem(run)}, ${pluralize(run.nodes, 'node')}, workload ${printableLine(run.workload, 60)}`,
     Run: `backend ${run.backend}, seed ${run.seed}`,

@@ -60,6 +60,14 @@ export const listRuleTexts = (
 ): readonly string[] =>
   mergeRules(rules).flatMap((rule) => (rule.status === status ? [describeRule(rule)] : []))
 
+/** Describes the broken rules in the order of their anomalies, so that the first one belongs to the headline and the proof. */
+export const listBrokenRules = (
+  verdict: Pick<VerdictRecord, 'rules' | 'anomalies'>,
+): readonly string[] => {
+  const ordered = verdict.anomalies.flatMap((anomaly) => findRuleOf(verdict, anomaly) ?? [])
+  return listRuleTexts([...ordered, ...(verdict.rules ?? [])], 'broken')
+}
+
 /** Says how many rules several runs have tested, and names the others. Empty if no run had rules. */
 export const describeRuleCoverage = (rules: Iterable<JudgedRule>): readonly string[] => {
   const merged = mergeRules(rules)
