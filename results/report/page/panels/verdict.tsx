@@ -82,6 +82,8 @@ export const Verdict = ({ data: { page }, view }: PanelProps) => {
           </figcaption>
         </figure>
       )}
+      {/* A crash has no operations to draw, but its faults still belong on the first screen. */}
+      {proof === undefined || drawn !== undefined ? null : <ProofContext {...proof.context} />}
       {page.story === undefined ? null : <StoryDiagram story={page.story} />}
       {page.command === undefined ? null : <Command command={page.command} />}
       <FactList class="figures" facts={figures} />
