@@ -42,6 +42,7 @@ export const buildTimeChartOptions = (
       {
         ...axis,
         size: 60,
+        ...(scale.distr === 3 && { splits: logarithmicTicks }),
         grid: { stroke: () => readThemeColour('line'), width: 1, filter: gridLines },
         values: (_, at) => at.map((value) => (value === null ? '' : format(value))),
       },
@@ -51,6 +52,14 @@ export const buildTimeChartOptions = (
       draw: [(plot) => placeBands(plot, timeline)],
     },
   }
+}
+
+/** Returns 1 to 9 times each power of ten. uPlot's own function never ends for some ranges, such as one that starts at 0.098. */
+const logarithmicTicks: uPlot.Axis.Splits = (_plot, _axis, min, max) => {
+  const ticks: number[] = []
+  for (let power = Math.floor(Math.log10(min)); 10 ** power <= max; power++)
+    for (let digit = 1; digit <= 9; digit++) ticks.push(Number(`${digit}e${power}`))
+  return ticks.filter((tick) => min <= tick && tick <= max)
 }
 
 /** Keeps only powers of ten on a logarithmic axis, and drops the grid lines behind the labels at the top. */

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
+import { History } from '../../../../checkers/core/history/history.ts'
 import { htmlReport } from '../../html.ts'
+import { sampleRun } from '../../sample.test-helper.ts'
 import { setUpReportBrowser } from '../../testing/browser.ts'
 import { recordedDoubleCharge } from '../../testing/recorded-runs.ts'
 
@@ -14,5 +16,37 @@ test('the first screen of a double charge has both requests, and marks the late 
   expect(await texts('.lost + .parting')).toEqual([expect.stringContaining('arrives at once')])
   await page.setViewportSize({ width: 390, height: 800 })
   expect((await page.locator('.story').boundingBox())!.width).toBeLessThan(390)
+  expect(complaints).toEqual([])
+})
+
+test('the first screen of a crash says what its fault did', async () => {
+  const { run, verdict, history } = sampleRun('set', { seconds: 20, rate: 5 })
+  const crash = {
+    checker: 'run',
+    type: 'crash',
+    summary: 'n1 ended',
+    ops: [],
+    node: 'n1',
+    time: 9e9,
+  }
+  const { page } = await open(
+    await htmlReport({ run, history, verdict: { ...verdict, anomalies: [crash] } }),
+  )
+  expect(await page.locator('header .meanwhile').allTextContents()).toEqual([
+    expect.stringContaining('partition #1'),
+  ])
+})
+
+test('a latency axis that starts just below 0.1 ms does not freeze the page', async () => {
+  const read = { process: 0, f: 'read', value: null, time: 1e9 }
+  const history = History.from([
+    { ...read, type: 'invoke' },
+    { ...read, type: 'ok', time: read.time + 128_000 },
+  ])
+  const { page, complaints } = await open(
+    await htmlReport({ ...sampleRun('register', { seconds: 1 }), history }),
+  )
+  await page.locator('#quantiles').scrollIntoViewIfNeeded()
+  await page.waitForSelector('#quantiles canvas')
   expect(complaints).toEqual([])
 })
