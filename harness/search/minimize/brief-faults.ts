@@ -10,6 +10,7 @@ import {
   withSetupCall,
 } from './reductions.ts'
 import { TARGET_SIZE } from './size.ts'
+import { findCrashTime } from './violation.ts'
 
 /** A run with at most this many episodes is small enough. */
 export const MOST_EPISODES = 2
@@ -41,16 +42,10 @@ export const keepOneBriefFault: CandidateGenerator = (found) => {
  * A crash has no proof, but it has a time. This tries the last brief fault that acted before it alone, first with few calls.
  * Then it tries the series up to that fault.
  */
-export const keepBriefFaultsBeforeCrash: CandidateGenerator = ({
-  run,
-  calls,
-  executed,
-  anomaly,
-  result,
-}) => {
-  const { time, ops } = anomaly
-  if (time === undefined || ops.length > 0 || run.schedule.episodes.length <= 1) return []
-  const crashS = (time - (result.activity?.mainStartNs ?? 0)) / 1e9
+export const keepBriefFaultsBeforeCrash: CandidateGenerator = (found) => {
+  const { run, calls, executed } = found
+  const crashS = findCrashTime(found)
+  if (crashS === undefined || run.schedule.episodes.length <= 1) return []
   // The executed schedule rounds its times, so a fault can seem to act just after the crash that it caused.
   const last = executed.executed
     .flatMap((one) => ('skipped' in one || one.planned.for > BRIEF_S ? [] : one))

@@ -177,3 +177,28 @@ test('claims that a run needs all its faults only if it has tried it without eac
   expect(needsAllFaults).toBe(true)
   expect(executed.slice(-4).map(({ schedule }) => schedule.episodes.length)).toEqual([3, 3, 3, 3])
 })
+
+test('ends a run at its crash before it tries anything else', async () => {
+  const calls = Array.from({ length: 100 }, (_, value) => ({
+    at: value / 5,
+    thread: 0,
+    f: 'write',
+    key: 0,
+    value,
+  }))
+  const toViolation = (run: RunRecord) =>
+    ({
+      run,
+      calls: run.schedule.calls,
+      executed: { executed: [] },
+      anomaly: { ops: [], time: 3e9 },
+      result: {},
+    }) as unknown as Violation
+  const found = toViolation(withEpisodes(withCalls(planned, calls), []))
+  const { smallest } = await minimizeWith(exactStrategy, found, {
+    catalog,
+    maxRuns: 1,
+    show: toViolation,
+  })
+  expect(smallest.calls.map(({ value }) => value)).toEqual([6, 7, 8, 9, 10, 11, 12, 13, 14, 15])
+})

@@ -30,7 +30,7 @@ import {
   withSetupCall,
 } from './reductions.ts'
 import { measureRunSize, sizeScore, TARGET_SIZE } from './size.ts'
-import type { Violation } from './violation.ts'
+import { findCrashTime, type Violation } from './violation.ts'
 
 /** If the run stays large, candidates are tried with up to this many seeds, each of which perturbs the timing differently. */
 const MAX_SEEDS = 16
@@ -84,6 +84,7 @@ const removeCallsAndFaults: MinimizerPass = async (minimizer) => {
   const steps = [
     keepOneBriefFault,
     keepBriefFaultsBeforeCrash,
+    endAtCrash,
     keepProof(0),
     withoutFaults,
     keepKeysOfProof,
@@ -298,6 +299,17 @@ const removeLaterCalls: CandidateGenerator = (found) => {
   return earlier.length > 0 && earlier.length < found.calls.length
     ? [withCalls(found.run, earlier)]
     : []
+}
+
+/** Ends the run at its crash, first with only the last calls before it. */
+const endAtCrash: CandidateGenerator = (found) => {
+  const crashS = findCrashTime(found)
+  if (crashS === undefined) return []
+  const run = truncateRun(found.run, crashS)
+  const few = withCalls(run, run.schedule.calls!.slice(-TARGET_SIZE.operations))
+  return [withSetupCall(few, findSetupCalls(found.calls)), run].filter(
+    ({ schedule }) => schedule.calls!.length < found.calls.length,
+  )
 }
 
 /** The list without one half, without one quarter, and so on, for at most `maxParts` parts. */

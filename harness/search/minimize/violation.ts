@@ -23,3 +23,9 @@ export const findViolation = (result: RunResult, type?: string): Violation | und
   if (!anomaly || !run || !activity || !executed) return undefined
   return { run, anomaly, calls: activity.calls, executed, result }
 }
+
+/** The time of an anomaly that no call proves, such as a crash; s from the start of the main phase. */
+export const findCrashTime = ({ anomaly: { time, ops }, result }: Violation): number | undefined =>
+  time === undefined || ops.length > 0
+    ? undefined
+    : (time - (result.activity?.mainStartNs ?? 0)) / 1e9
