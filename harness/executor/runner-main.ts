@@ -8,6 +8,7 @@ import { Interrupted } from '../base/errors.ts'
 import { guardOutput } from '../base/output-guard.ts'
 import { killOwnTree } from '../base/platform.ts'
 import { createSerialQueue, succeeds } from '../base/promises.ts'
+import { keepThreadPoolAwake } from '../base/thread-pool.ts'
 import { abortRunsWithError, hasAbortedRun } from '../base/uncaught.ts'
 import type { RunProgress } from '../run/progress.ts'
 import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
@@ -31,6 +32,7 @@ export type MessageFromRunner =
 
 // This process writes to the parent's standard error, so its output must be filtered too.
 guardOutput()
+keepThreadPoolAwake()
 
 const runner = new JobRunner()
 const inTurn = createSerialQueue()
