@@ -301,3 +301,12 @@ test.for([
   expect(steps).toHaveLength(count)
   for (const step of steps) await runGuideStep(step, folder)
 })
+
+test('final reads find a transaction that a restart has lost', async () => {
+  const calls = [{ at: 0.1, thread: 0, f: 'txn', value: [['append', 0, 1]] }]
+  const episodes = [{ at: 0.5, for: 0.1, fault: 'kill', plan: { targets: 'all' } }]
+  writeFileSync(join(cwd, 'lost.json'), JSON.stringify({ calls, episodes }))
+  expect(await run(writeNode(), '-w txn-list-append --node-count 1 --plan lost.json')).toMatch(
+    /^1 VIOLATION .*found by list-append/,
+  )
+})

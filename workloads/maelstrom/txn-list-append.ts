@@ -57,7 +57,6 @@ const listHints = (verdict: Verdict, history: History): readonly string[] => {
 const planLevels = (workload: Workload, context: PlanContext): Plan => {
   const plan = workload.plan(context)
   const { client: name } = workload
-  // Maelstrom makes no final reads, and accepts a program whose nodes never converge.
   const checkers: Record<string, Checker> = {
     [name]: withHints(plan.checkers[name]!, listHints),
     stats: plan.checkers.stats!,
@@ -69,7 +68,9 @@ const planLevels = (workload: Workload, context: PlanContext): Plan => {
       throw new UsageError(`--option also: unknown isolation level ${JSON.stringify(other)}`)
     checkers[level] = workload.plan({ ...context, level }).checkers[name]!
   }
-  return { generator: plan.generator, checkers }
+  // Maelstrom accepts nodes that never converge, so a level that allows stale reads gets no final reads.
+  const mayLag = 'durability' in plan.checkers
+  return mayLag ? { generator: plan.generator, checkers } : { ...plan, checkers }
 }
 
 /** Adapts a transactional workload to Maelstrom's `txn` messages. @param read the schema of a read's result */
