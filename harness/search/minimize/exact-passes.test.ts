@@ -61,6 +61,34 @@ test('tries other seeds for a race before it spends its runs on large candidates
   expect((await minimize(0.005, 12, shows)).length).toBeLessThanOrEqual(10)
 })
 
+test('cuts off the end of a long run with one fault if only a final read shows the anomaly', async () => {
+  const calls = Array.from({ length: 480 }, (_, value) => ({
+    at: value / 5,
+    thread: 0,
+    f: 'write',
+    value,
+  }))
+  const toViolation = (run: RunRecord) =>
+    ({
+      run,
+      calls: run.schedule.calls,
+      executed: { executed: [] },
+      anomaly: { ops: [] },
+    }) as unknown as Violation
+  const slowed = withEpisodes(withCalls(planned, calls), [
+    { at: 0, for: 96, fault: 'pause', plan: { targets: 'all' } },
+  ])
+  const { smallest } = await minimizeWith(exactStrategy, toViolation(slowed), {
+    catalog,
+    maxRuns: 3,
+    show: (run) =>
+      run.schedule.episodes.length > 0 && run.schedule.calls![32]?.value === 32
+        ? toViolation(run)
+        : undefined,
+  })
+  expect(smallest.run.schedule.calls).toHaveLength(60)
+})
+
 test.each([
   ['a proof', { ops: [40] }, 5, [40]],
   ['a crash', { ops: [], time: 3.31e9 }, 1, [37, 38, 39, 40, 41, 42, 43, 44, 45, 46]],

@@ -57,6 +57,7 @@ const keepFirstOf = (
 
 /** How often the search for the shortest beginning halves its interval. */
 const END_STEPS = 4
+const MANY_CALLS = 128
 
 /**
  * Finds the shortest beginning of a run that shows the anomaly. This keeps a lucky run's luck, because nothing before the cut
@@ -65,8 +66,10 @@ const END_STEPS = 4
 const shortenEnd: MinimizerPass = async (minimizer) => {
   const { run, calls } = minimizer.best
   // The brief faults of a series wait for their requests, so their planned times say little.
-  if (run.schedule.episodes.filter(({ for: length }) => length > BRIEF_S).length <= MOST_EPISODES)
-    return
+  const lasting = run.schedule.episodes.filter(({ for: length }) => length > BRIEF_S)
+  // With few faults, the later passes are faster, but they need a proof that points at some calls.
+  const isUnguided = calls.length > MANY_CALLS && findProofCalls(minimizer.best).length === 0
+  if (lasting.length <= (isUnguided ? 0 : MOST_EPISODES)) return
   const tryEnd = (endS: number) =>
     keepFirstOf(minimizer, [(found) => [truncateRun(found.run, endS)]], 0)
   let tooEarly = findProofCalls(minimizer.best).at(-1)?.at
