@@ -28,12 +28,18 @@ export const keepOneBriefFault: CandidateGenerator = (found) => {
   const brief = run.schedule.episodes.filter(({ for: length }) => length <= BRIEF_S)
   if (brief.length <= MOST_EPISODES || proving.length === 0) return []
   const beginS = proving[0]!.at
+  // A fault that began before the proof may have hit a blocking request, which an earlier call has caused.
+  const before = calls.filter(({ at }) => at < beginS).slice(-TARGET_SIZE.operations)
   return executed.executed
     .flatMap((one) => ('skipped' in one || one.planned.for > BRIEF_S ? [] : one))
     .filter(({ at, installMs, evidence }) => evidence.held && at + installMs / 1000 >= beginS)
     .slice(0, MAX_SUSPECTS)
-    .map(({ at, planned }) =>
-      withEpisodes(withCalls(run, proving), [{ ...planned, at: roundToTenthMs(at) }]),
+    .flatMap(({ at, planned }) =>
+      (at < beginS ? [proving, [...before, ...proving]] : [proving]).map((kept) =>
+        withEpisodes(withCalls(run, kept), [
+          { ...planned, at: roundToTenthMs(kept === proving ? at : Math.min(at, kept[0]!.at)) },
+        ]),
+      ),
     )
     .map((candidate) => withSetupCall(withoutInitialDelay(candidate), findSetupCalls(calls)))
 }

@@ -91,7 +91,8 @@ test('cuts off the end of a long run with one fault if only a final read shows t
 
 test.each([
   ['a proof', { ops: [40] }, 5, [40]],
-  ['a crash', { ops: [], time: 3.31e9 }, 1, [37, 38, 39, 40, 41, 42, 43, 44, 45, 46]],
+  ['a blocking request', { ops: [47] }, 2, [37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47]],
+  ['a crash', { ops: [], time: 3.36e9 }, 1, [38, 39, 40, 41, 42, 43, 44, 45, 46, 47]],
 ])(
   'finds the one fault of a series that %s needs, without running the series again',
   async (_, anomaly, maxRuns, values) => {
@@ -111,7 +112,7 @@ test.each([
     const toViolation = (run: RunRecord) => {
       const executed = run.schedule.episodes.map((planned) => ({
         at: planned.at,
-        installMs: 10,
+        installMs: 60,
         planned,
         evidence: { held: true },
       }))
@@ -124,8 +125,10 @@ test.each([
         result: { activity: { mainStartNs: 1e9 } },
       } as unknown as Violation
     }
-    const shows = ({ schedule: { episodes } }: RunRecord) =>
-      episodes.length === 1 && Object(episodes[0]!.plan).request === 'request 23'
+    const shows = ({ schedule: { episodes, calls } }: RunRecord) =>
+      calls!.length >= values.length &&
+      episodes.length === 1 &&
+      Object(episodes[0]!.plan).request === 'request 23'
     const found = toViolation(withEpisodes(withCalls(planned, calls), series))
     const { smallest } = await minimizeWith(exactStrategy, found, {
       catalog,
