@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { UsageError } from '../../../base/errors.ts'
-import { computeImageTag, renderDockerfile } from './dockerfile.ts'
+import { computeImageTag, listBaseReleases, renderDockerfile } from './dockerfile.ts'
 
 describe('renderDockerfile', () => {
   it('renders the same Dockerfile for any order of the packages', () => {
@@ -24,4 +24,13 @@ describe('computeImageTag', () => {
     expect(computeImageTag('toy', 'FROM y', 'sha256:1')).not.toBe(tag)
     expect(computeImageTag('toy', 'FROM x', 'sha256:2')).not.toBe(tag)
   })
+})
+
+it('finds the base images of all stages of a Dockerfile', () => {
+  const lines = [
+    '# FROM schism/base:bullseye',
+    'from --platform=linux/amd64 schism/base:trixie AS build',
+    'FROM schism/base:sid',
+  ]
+  expect(listBaseReleases(lines.join('\n'))).toEqual(['trixie', 'sid'])
 })

@@ -3,12 +3,18 @@
  */
 import { createHash } from 'node:crypto'
 import { UsageError } from '../../../base/errors.ts'
-import type { DebianRelease, Image } from '../../../plugin/container.ts'
+import { type DebianRelease, debianReleases, type Image } from '../../../plugin/container.ts'
 import { defaultRelease } from './apt-sources.ts'
 
 /** The name of the base image of a Debian release. */
 export const baseImageName = (release: DebianRelease): string => `schism/base:${release}`
 export const baseImage = baseImageName(defaultRelease)
+
+/** The releases on whose base images a user's Dockerfile builds. No registry has these images, so schism must create them. */
+export const listBaseReleases = (dockerfile: string): readonly DebianRelease[] =>
+  debianReleases.filter((release) =>
+    new RegExp(`^\\s*FROM (.* )?${baseImageName(release)}(\\s|$)`, 'im').test(dockerfile),
+  )
 
 /** The Debian packages of the agent's image. iptables is needed for NFQUEUE on kernels that lack nft's queue statement. */
 export const agentPackages = [

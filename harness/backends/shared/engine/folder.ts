@@ -8,9 +8,11 @@ import { hostname } from 'node:os'
 import { isAbsolute, relative, resolve, sep } from 'node:path'
 import { EnvironmentError, messageOf } from '../../../base/errors.ts'
 import type { ImageBuild } from '../../../plugin/container.ts'
+import { ensureBaseImage } from './base-image.ts'
 import { type BuildOptions, buildImage, type PreparedImage } from './build.ts'
 import { packContext } from './context.ts'
 import { translateDockerfile, withoutSyntaxLine } from './dialect.ts'
+import { listBaseReleases } from './dockerfile.ts'
 import type { Engine } from './engine.ts'
 import { labelKeys } from './labels.ts'
 
@@ -42,6 +44,8 @@ const buildIn = async (
   const isInside = text === undefined && !path.startsWith('..') && !isAbsolute(path)
   const dockerfilePath = isInside ? path.replaceAll(sep, '/') : OWN_DOCKERFILE
   const written = text ?? (await readFile(resolve(folder, dockerfile), 'utf8'))
+  for (const release of listBaseReleases(written))
+    await ensureBaseImage(engine, release, naming.progress, naming.signal)
   const buildWith = (content: string, more: Readonly<Record<string, string>> = {}) =>
     buildImage(
       engine,
