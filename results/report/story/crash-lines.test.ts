@@ -28,3 +28,13 @@ test('a crash shows the lines around the quoted error, even if a long stack trac
 test('a crash without a quoted error shows the last lines before the exit', () => {
   expect(crashLines('n2 ended').at(-1)).toBe('n2 60')
 })
+
+test.each(['Caused by: IOException', '  [cause]: Error: torn', "Emitted 'error' event on Channel"])(
+  'a crash also shows the line "%s" after a long stack trace',
+  (text) => {
+    const log = logOf('n2')
+    log.lines[40]!.text = text
+    const crash = { type: 'crash', summary: 'panic: index out of range', ops: [], node: 'n2' }
+    expect(selectCrashLines(crash, [log]).slice(-2)).toMatchObject([{ text }, { text: 'n2 41' }])
+  },
+)

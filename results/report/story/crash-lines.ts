@@ -5,6 +5,8 @@ import type { LogLine, NodeLog } from '../log-excerpt.ts'
 const CRASH_LINES_MAX = 10
 /** Log timestamps and the time of an exit come from different clocks, which may differ by this much. */
 const CLOCK_SLACK_NS = 1e9
+/** How Java, Rust and Node begin a further stack trace of the same error. */
+const CAUSE = /^\s*(Caused by:|\[cause\]:|Emitted 'error' event)/
 
 /**
  * For an anomaly of one node that involves no operation, such as a crash, returns the lines around the error that the
@@ -23,7 +25,14 @@ export const selectCrashLines = (
     ({ text }) => text.length > 10 && summary.includes(text.trim().slice(0, 80)),
   )
   if (quoted < 0) return until(0).slice(-CRASH_LINES_MAX)
-  return until(CLOCK_SLACK_NS)
-    .slice(Math.max(0, quoted - CRASH_LINES_MAX / 2))
-    .slice(0, CRASH_LINES_MAX)
+  const near = until(CLOCK_SLACK_NS)
+  const start = Math.max(0, quoted - CRASH_LINES_MAX / 2)
+  const end = start + CRASH_LINES_MAX
+  return [...near.slice(start, end), ...selectCauses(near.slice(end))]
 }
+
+/** Returns the first lines of each further stack trace. The error that matters often comes after the whole trace of its wrapper. */
+const selectCauses = (lines: readonly LogLine[]): readonly LogLine[] =>
+  lines
+    .filter(({ text }, at) => CAUSE.test(text) || CAUSE.test(lines[at - 1]?.text ?? ''))
+    .slice(0, CRASH_LINES_MAX)
