@@ -23,6 +23,7 @@ import {
 import { describeAcceptance } from './acceptance/describe.ts'
 import { describeDifferences } from './differences.ts'
 import { generatePlanTypes } from './fault-plans.ts'
+import { describeHuntedProjects } from './hunted-projects.ts'
 import { generateCommandsPage, generateJsonPage, generateJsonSchema } from './json-docs.ts'
 import { describeKnownBugs } from './known-bugs.ts'
 import { formatTable } from './markdown.ts'
@@ -181,6 +182,7 @@ const tables: Readonly<Record<string, (catalog: Catalog) => string | Promise<str
   'guides/schedules.md': describeTemplates,
   'reference/reference-systems.md': describeReferenceSystems,
   'reference/known-bugs.md': describeKnownBugs,
+  'discoveries/hunts.md': describeHuntedProjects,
 }
 
 /** Generates the types that make a misspelled name in `schism.config.ts` a compile error. */

@@ -15,7 +15,7 @@ export default defineConfig({
   head: [['link', { rel: 'icon', href: `${base}logo.svg` }]],
   // check/ finds dead links after the build, and dead anchors too.
   ignoreDeadLinks: true,
-  srcExclude: ['**/_*.md'],
+  srcExclude: ['**/_*.md', 'discoveries/*/results/**'],
   // Keeps the sidebar and the list of pages out of each HTML file.
   metaChunk: true,
   markdown: {

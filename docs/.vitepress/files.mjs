@@ -24,7 +24,7 @@ export const write = (path, content) => {
 /** Matches the files that .gitignore lists. They do not exist on GitHub, so a page must not link to them. */
 const GENERATED = [
   /(^|\/)(\.git|node_modules|dist)(\/|$)/,
-  /^results\/runs(\/|$)/,
+  /(^|\/)results\/runs(\/|$)/,
   /^docs\/(repository|public\/generated|\.vitepress\/(cache|\.temp))(\/|$)/,
   /^docs\/reference\/api\/(?!index\.md$)./,
 ]
