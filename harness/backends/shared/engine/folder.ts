@@ -45,7 +45,7 @@ const buildIn = async (
   const dockerfilePath = isInside ? path.replaceAll(sep, '/') : OWN_DOCKERFILE
   const written = text ?? (await readFile(resolve(folder, dockerfile), 'utf8'))
   for (const release of listBaseReleases(written))
-    await ensureBaseImage(engine, release, naming.progress, naming.signal)
+    await ensureBaseImage(engine, release, naming.progress ?? (() => {}), naming.signal)
   const buildWith = (content: string, more: Readonly<Record<string, string>> = {}) =>
     buildImage(
       engine,
