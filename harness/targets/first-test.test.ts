@@ -110,8 +110,8 @@ test('a project may lie in a folder whose name has a colon', async () => {
 })
 
 test.each([
-  ['const a = {}\n\na.b.c()', /cannot be loaded: .* \(at a.schism.ts:3:5\)$/],
-  ["import { defineTest } from 'schism'\ndefineTest()", /are in 'schism\/test'/],
+  ['const a = {}\n\na.b.c()\nexport default a', /cannot be loaded: .* \(at a.schism.ts:3:5\)$/],
+  ["import { defineTest } from 'schism'\nexport default defineTest()", /are in 'schism\/test'/],
   ["export default { compose: 'c.yaml' }", /expected export default defineTest/],
 ])('the mistake in the test file %j is named', async (text, message) => {
   const { schism } = createProject({ 'a.schism.ts': text })

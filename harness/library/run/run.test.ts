@@ -65,7 +65,7 @@ test('a call without a verdict does not pass, even if it expects a violation', a
 
 test("a system file that prints and exits does not affect the caller's process", async () => {
   const system = join(folder, 'rude.mjs')
-  writeFileSync(system, 'console.log(process.env.GREETING)\nprocess.exit(0)\n')
+  writeFileSync(system, 'console.log(process.env.GREETING)\nprocess.exit(0); export default {}\n')
   const events: RunEvent[] = []
   const onEvent = (event: RunEvent) => events.push(event)
   const result = await runTest({ system, env: { GREETING: 'hello' }, onEvent, reject: false })
