@@ -56,7 +56,7 @@ const listRivals = (name: string): readonly string[] => {
   return name.includes('_driver_') ? ['parallel_', 'serial_', 'singleton_'] : []
 }
 
-/** A minimized plan may move a command beside one that it excludes. The template is not to blame for what happens then. */
+/** Fails a command while one that excludes it is running. Minimizing can make the two overlap, which would cause a false violation. */
 const guardClient = (
   client: Client<AntithesisCall>,
   progress: Progress,

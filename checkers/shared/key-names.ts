@@ -45,4 +45,7 @@ export const keyNames = createNaming<Key>((key) => typeof key === 'number')
  * The field names under which an object may store a key. Plain JSON does not distinguish 1 from "1", so `String(key)` counts
  * too.
  */
-export const listFieldNames = (key: unknown): readonly string[] => [fieldNames.of(key), String(key)]
+export const listPossibleFieldNames = (key: unknown): readonly string[] => [
+  fieldNames.of(key),
+  String(key),
+]

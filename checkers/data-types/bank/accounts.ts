@@ -3,7 +3,7 @@
 import { FAIL, type History, INVOKE, NEMESIS, NONE, OK } from '../../core/history/history.ts'
 import { UnsupportedOperationError } from '../../core/model.ts'
 import { unexpectedOperationError } from '../../shared/define-checker.ts'
-import { listFieldNames } from '../../shared/key-names.ts'
+import { listPossibleFieldNames } from '../../shared/key-names.ts'
 import type { ResourceMeter } from '../../shared/limits.ts'
 
 /** Balances by account; null if the read returned no balance for the account. */
@@ -108,7 +108,7 @@ const readBalances = (history: History, position: number): Balances => {
 /** Returns the JSON field names under which the recipient of a transfer may appear in a read. */
 const listReceivers = (value: unknown): readonly string[] => {
   const to = typeof value === 'object' && value !== null && 'to' in value ? value.to : undefined
-  return typeof to === 'string' || typeof to === 'number' ? listFieldNames(to) : []
+  return typeof to === 'string' || typeof to === 'number' ? listPossibleFieldNames(to) : []
 }
 
 export const sumBalances = (balances: Iterable<number | null>): number => {

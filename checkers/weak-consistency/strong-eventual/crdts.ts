@@ -5,7 +5,7 @@
 import { appendTo, getOwnValue } from '../../core/maps.ts'
 import { canonical, type Primitive, primitive, show } from '../../core/model.ts'
 import { compareNumbers } from '../../shared/exact-numbers.ts'
-import { listFieldNames } from '../../shared/key-names.ts'
+import { listPossibleFieldNames } from '../../shared/key-names.ts'
 
 /** An update with the fields of its invocation and completion. */
 export interface CrdtUpdate {
@@ -163,11 +163,11 @@ type Winners = readonly (readonly [entry: string, winners: readonly CrdtUpdate[]
 const isAllowedMapState = (state: unknown, winners: Winners): boolean => {
   if (typeof state !== 'object' || state === null) return false
   const map = state as Readonly<Record<string, unknown>>
-  const known = new Set(winners.flatMap(([entry]) => listFieldNames(entry)))
+  const known = new Set(winners.flatMap(([entry]) => listPossibleFieldNames(entry)))
   return (
     Object.keys(map).every((field) => known.has(field)) &&
     winners.every(([entry, some]) => {
-      const field = listFieldNames(entry).find((name) => Object.hasOwn(map, name))
+      const field = listPossibleFieldNames(entry).find((name) => Object.hasOwn(map, name))
       return some.some(({ f, fields }) =>
         f === 'remove' || field === undefined
           ? f === 'remove' && field === undefined

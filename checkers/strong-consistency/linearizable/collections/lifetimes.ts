@@ -34,7 +34,7 @@ export interface ElementLifetimes {
   readonly empties: Int32Array
   readonly emptyFrom: Int32Array
   readonly emptyTo: Int32Array
-  /** Ranks of the invocations of removals of unknown outcome, ascending. */
+  /** The invocation rank of each removal whose outcome is unknown, in ascending order. */
   readonly takes: Int32Array
 }
 

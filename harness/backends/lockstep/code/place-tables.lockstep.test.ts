@@ -1,4 +1,4 @@
-/** Compares the places of programs with what the tools of binutils say about them. */
+/** Checks the code addresses that schism picks for probes against the output of binutils. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
