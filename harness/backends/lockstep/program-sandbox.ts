@@ -27,6 +27,8 @@ export const FIXED_VARIABLES = {
   LD_PRELOAD: '/dev/.preload.so',
   // The supervisor cannot trap RDRAND and RDSEED, so OpenSSL must not use them.
   OPENSSL_ia32cap: '~0x4000000000000000:~0x40000',
+  // OpenSSL makes other system calls with each host's settings file.
+  OPENSSL_CONF: '/dev/null',
   // Otherwise the first run would write .pyc files, and the second would differ from it.
   PYTHONDONTWRITEBYTECODE: '1',
   // AddressSanitizer objects to LD_PRELOAD, and its search for leaks needs ptrace.

@@ -235,7 +235,8 @@ export const createJail = (
   writeFiles(supervisor, plan, all)
 
   const imageVariables = (image.settings.Env ?? []).map((pair) => pair.split(/=(.*)/s, 2))
-  const { LANG: _, ...fixed } = FIXED_VARIABLES
+  // An image brings its own locale and settings.
+  const { LANG: _, OPENSSL_CONF: __, ...fixed } = FIXED_VARIABLES
   const env = {
     ...fixed,
     PATH: DEFAULT_PATH,
