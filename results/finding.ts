@@ -9,6 +9,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { upgradeStoredRun } from './backends.ts'
+import { machine } from './machine.ts'
 import { runSpec } from './run.ts'
 import { FINDING_PLAN_FILE, files } from './store.ts'
 
@@ -30,6 +31,8 @@ const currentPlan = z.strictObject({
   version: z.literal(1),
   /** The version of schism that produced the finding. A seed gives the same run only in the same version. */
   schism: z.string(),
+  /** On virtual time: the machine on which the seed gives the recorded history. Elsewhere, a replay also tries other seeds. */
+  exactOn: machine.exactOptional(),
   ...findingSpec.shape,
   /** The model that was promised, and the anomaly that breaks it. */
   violates: z.strictObject({

@@ -1,6 +1,6 @@
 /** Exact replays of programs on virtual time, from the command line. */
 import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { release, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
@@ -55,6 +55,32 @@ test('a hunt calls its finding exact only if the replays agree', async () => {
   expect((await schism('replay', 'latest', '--runs', '2', '--jobs', '1')).stderr).toMatch(
     /the replays differ from each other: .* system call \d+/,
   )
+})
+
+test('on another machine, a replay searches near a finding instead of calling it fixed', async () => {
+  // With about half of the seeds, each answer has its own ID.
+  const distinct = `id='"\\1-\\3"'`
+  const sometimes = `[ $(($(od -An -N1 -tu1 /dev/urandom) % 2)) = 0 ] || ${distinct}`
+  const words = writeScript(sometimes).slice(0, -2)
+  const hunt = '-f none --seeds 1..12 --all --shrink 1ms --jobs 1 --keep near --json'.split(' ')
+  const { trials, finding } = JSON.parse((await schism('hunt', ...words, ...hunt)).stdout)
+  const plan = JSON.parse(readFileSync(join(finding, 'plan.json'), 'utf8'))
+  expect(plan.exactOn).toMatchObject({ kernel: release(), node: process.version })
+  const { seed } = trials.find(({ outcome }: { outcome: string }) => outcome === 'valid')
+  const replay = (kernel: string) => {
+    const changed = { ...plan, seed, exactOn: { ...plan.exactOn, kernel } }
+    writeFileSync(join(finding, 'plan.json'), JSON.stringify(changed))
+    return schism('replay', finding, '--jobs', '1')
+  }
+
+  expect((await replay(release())).stdout).toContain('no longer reproduces')
+  const elsewhere = await replay('4.4.0')
+  expect(elsewhere.stdout).toMatch(/recorded on Linux 4\.4\.0, but .* but seed \d+ shows it/)
+  expect(elsewhere.exitCode).toBe(1)
+  writeScript(distinct)
+  const fixed = await replay('4.4.0')
+  expect(fixed.stdout).toMatch(/none of 24 seeds shows the violation .* does not prove/)
+  expect(fixed.stdout).not.toContain('no longer reproduces')
 })
 
 test('a hunt says why it could not try its finding in real time', async () => {

@@ -22,6 +22,12 @@ export interface Batch {
   readonly budgetMs: number | undefined
   /** True if all runs are deterministic copies of each other. A violation rate is then meaningless. */
   readonly isExact?: boolean
+  /** For a batch of one run: executes further runs if needed, and returns the result to report in its place. */
+  readonly followUp?: (
+    result: RunResult,
+    executor: Executor,
+    context: CommandContext,
+  ) => Promise<RunResult>
   /** Examines all results, and adds output lines, JSON fields and reasons. */
   readonly review?: (results: readonly RunResult[]) => BatchReview
 }
@@ -85,10 +91,11 @@ export const executeBatch = async (batch: Batch, context: CommandContext): Promi
 
 /** Shows live progress if runs execute one at a time, and only their outcomes otherwise. */
 const execute = async (
-  { run, jobs, count, budgetMs = Number.POSITIVE_INFINITY }: Batch,
+  { run, jobs, count, followUp, budgetMs = Number.POSITIVE_INFINITY }: Batch,
   { executor, queue }: Executors,
-  { progress, printLine, signal }: CommandContext,
+  context: CommandContext,
 ) => {
+  const { progress, printLine, signal } = context
   const isAlone = queue === undefined && (count === 1 || executor.concurrency(run.backend) === 1)
   const live: Pick<Executor, 'run' | 'backlog'> | undefined = progress && {
     backlog: () => 1,
@@ -112,5 +119,9 @@ const execute = async (
     },
     signal,
   })
+  if (followUp !== undefined && ended.length === 1) {
+    const result = await followUp(ended[0]!, executor, context)
+    ended[0] = { ...result, seed: result.run?.seed ?? run.seed }
+  }
   return { share, results: ended.sort((a, b) => a.seed - b.seed) }
 }

@@ -2,7 +2,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { omitUndefined } from '../../results/defined.ts'
+import { compareMachines, describeMachine, type Machine } from '../../results/machine.ts'
 import { outcomeOfReason, type Reason } from '../../results/outcome.ts'
+import type { RunRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
@@ -10,6 +12,11 @@ import type { Job, RunResult } from '../executor/executor.ts'
 import { withSeeds } from '../executor/reproduction.ts'
 import { describeDivergence } from '../search/minimize/divergence.ts'
 import { compareTraces } from '../search/minimize/traces.ts'
+import {
+  findNearbySeed,
+  needsNearbySearch,
+  SEEDS_ON_OTHER_MACHINE,
+} from '../search/replay/nearby.ts'
 import type { RecordedRun } from '../search/replay/recorded.ts'
 import type { Batch, BatchReview } from './batch.ts'
 import { parseSeeds } from './ranges.ts'
@@ -43,9 +50,56 @@ export const planReplay = (recorded: RecordedRun, request: ReplayRequest): Batch
     count,
     budgetMs,
     isExact,
-    ...(isExact && { review: (results) => compareHistories(recorded, results) }),
+    ...(isExact && reviewExactReplays(recorded, run, request)),
   }
 }
+
+/** Compares the histories. On another machine the seed gives another run, so if that misses the violation, other seeds are tried. */
+const reviewExactReplays = (
+  recorded: RecordedRun,
+  run: RunRecord,
+  { runs, budgetMs }: ReplayRequest,
+): Pick<Batch, 'followUp' | 'review'> => {
+  const { anomaly, machine, isChanged } = recorded
+  const isShown = ({ verdict }: RunResult): boolean => verdict.outcome === 'violation'
+  const maySearch = runs === undefined && anomaly !== undefined && !isChanged
+  let searched: BatchReview | undefined
+  const followUp: Batch['followUp'] = async (own, executor, { printLine, signal }) => {
+    const difference = machine && own.run && describeOtherMachine(machine, own.run)
+    if (!difference || !needsNearbySearch({ own, isShown })) return own
+    printLine(`${difference}; trying other seeds`)
+    let tried = 1
+    const onResult = ({ verdict }: RunResult, seed: number): void =>
+      printLine(`run ${++tried} of ${SEEDS_ON_OTHER_MACHINE}, seed ${seed}: ${verdict.outcome}`)
+    const over = AbortSignal.any([signal, ...(budgetMs ? [AbortSignal.timeout(budgetMs)] : [])])
+    const search = { run, own, isShown, executor, onResult, seeds: SEEDS_ON_OTHER_MACHINE }
+    const seed = await findNearbySeed({ ...search, signal: over })
+    const result =
+      seed === undefined
+        ? own
+        : await executor.run({ spec: { ...run, seed }, keep: 'always' }, signal)
+    const isCut = over.aborted && !isShown(result)
+    const outcome = isShown(result)
+      ? `seed ${run.seed} misses the violation here, but seed ${seed} shows it`
+      : `none of ${tried} seeds shows the violation (${anomaly}) here, which does not prove that it is fixed`
+    const message = 'the search for the violation did not finish'
+    searched = {
+      lines: [`${difference}: ${outcome}`],
+      json: { identical: 0, nearbySeeds: tried },
+      reasons: isCut ? [{ code: signal.aborted ? 'interrupted' : 'not-run', message }] : [],
+    }
+    return result
+  }
+  return {
+    ...(maySearch && backends[run.backend].isInspectable && { followUp }),
+    review: (results) => searched ?? compareHistories(recorded, results),
+  }
+}
+
+const describeOtherMachine = (recorded: Machine, { environment }: RunRecord): string | undefined =>
+  describeMachine(recorded) === ''
+    ? 'recorded on an unknown machine'
+    : compareMachines(recorded, environment)
 
 /**
  * Compares the histories of deterministic replays. They must all be equal. They also equal the recorded history, unless the
@@ -73,7 +127,13 @@ const compareHistories = (recorded: RecordedRun, results: readonly RunResult[]):
     anomaly !== undefined &&
     differences.length > 0 &&
     ended.every(({ verdict }) => verdict.outcome === 'valid')
-  const headline = isGone ? `the recorded violation (${anomaly}) no longer reproduces` : total
+  const { run } = ended[0] ?? {}
+  const isElsewhere = differences.length > 0 && run && backends[run.backend].isInspectable
+  const elsewhere = isElsewhere
+    ? compareMachines(recorded.machine ?? {}, run.environment)
+    : undefined
+  const gone = `the recorded violation (${anomaly}) no longer reproduces`
+  const headline = elsewhere === undefined ? (isGone ? gone : total) : `${total}; ${elsewhere}`
   return {
     lines: [...(ended.length > (hasHistory ? 0 : 1) ? [headline] : []), ...differences.slice(0, 1)],
     json: { identical },

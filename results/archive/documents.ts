@@ -278,6 +278,9 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     results: z.array(verdictRecord).describe('one verdict per replay'),
     repeated: violationRateSchema.exactOptional().describe('with --runs or --seeds'),
     identical: count.exactOptional().describe('replays that gave the recorded history'),
+    nearbySeeds: count
+      .exactOptional()
+      .describe('seeds tried, if the recorded one missed the violation on another machine'),
     branches: branchesRecord.exactOptional().describe('with --branch'),
   }),
   completion: versioned({ shell: z.string(), script: z.string() }),

@@ -1,7 +1,9 @@
 /** Creates the record of a case from its run. */
 import { stripVTControlCharacters } from 'node:util'
+import { backendTraits } from '../../../results/backends.ts'
 import { type CaseRecord, toCaseResult } from '../../../results/ci/record.ts'
 import { omitUndefined } from '../../../results/defined.ts'
+import { compareMachines } from '../../../results/machine.ts'
 import {
   type Conclusion,
   deriveConclusion,
@@ -25,14 +27,23 @@ export const deriveOutcomeFields = ({ outcome, reasons }: Conclusion) => ({
  * Computes the outcome of a case from its run. If the case replays a finding of a real bug, a valid run passes: the bug is
  * fixed.
  */
-export const concludeCase = (
-  { run, finding }: Case,
-  { verdict }: RunResult,
-): CombinedConclusion => {
-  const summary = concludeRuns([verdict], run.expect)
+export const concludeCase = (one: Case, result: RunResult): CombinedConclusion => {
+  const { run, finding } = one
+  const summary = concludeRuns([result.verdict], run.expect)
   const isGone = finding !== undefined && run.expect === undefined && summary.outcome === 'valid'
-  return isGone ? { ...summary, expected: 'no longer reproduces' } : summary
+  if (!isGone) return summary
+  const difference = compareWithFinding(one, result)
+  const expected = difference
+    ? `not found with other seeds either; ${difference}`
+    : 'no longer reproduces'
+  return { ...summary, expected }
 }
+
+/** Says how the machine of a replay on virtual time differs from that of its finding; undefined if it does not. */
+export const compareWithFinding = ({ finding }: Case, { run }: RunResult): string | undefined =>
+  run && backendTraits[run.backend].isInspectable
+    ? compareMachines(finding?.exactOn ?? {}, run.environment)
+    : undefined
 
 /** Creates the record of a finished case. @param folder if given, the run's path is stored relative to this folder */
 export const recordCase = (

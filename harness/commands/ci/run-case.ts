@@ -3,13 +3,16 @@
  * reproduce it.
  */
 
-import { isAbandonment } from '../../../results/outcome.ts'
 import { backends } from '../../backends/index.ts'
 import type { Executor, Job, RunResult } from '../../executor/executor.ts'
-import { measureReproduction, withSeeds } from '../../executor/reproduction.ts'
 import { hasSeededBug } from '../../search/minimize/finding.ts'
+import {
+  findNearbySeed,
+  needsNearbySearch,
+  SEEDS_ON_OTHER_MACHINE,
+} from '../../search/replay/nearby.ts'
 import type { Case } from './case.ts'
-import { concludeCase } from './case-record.ts'
+import { compareWithFinding, concludeCase } from './case-record.ts'
 
 /** Number of seeds to try for a finding, including its own. */
 const SEEDS = { inMemory: 48, deterministic: 8 }
@@ -27,35 +30,17 @@ export const runCase = async (
   const isShown = (result: RunResult): boolean =>
     result.verdict.outcome === 'violation' &&
     (!hasSeededBug(finding) || concludeCase(one, result).outcome === 'valid')
-  if (isShown(own) || ['error', 'interrupted'].includes(own.verdict.outcome)) return own
-  const seeds: number[] = []
-  const validSeeds: number[] = []
-  const abandonedSeeds: number[] = []
-  await measureReproduction({
-    executor,
-    jobs: withSeeds({ spec: run, keep: 'never' }, countSeeds(one) - 1, 1),
-    isEnough: () => seeds.length > 0,
-    onResult: (result, { spec }) => {
-      if (isShown(result)) seeds.push(spec.seed)
-      else if (result.verdict.outcome === 'valid') validSeeds.push(spec.seed)
-      else if (isAbandoned(result)) abandonedSeeds.push(spec.seed)
-    },
-    signal,
-  })
-  if (seeds.length === 0 && isAbandoned(own)) return own
-  if (seeds.length === 0) seeds.push(...abandonedSeeds)
-  // A fix can move the few calls of a finding into its fault, which leaves that seed without a verdict for good.
-  if (seeds.length === 0 && own.verdict.outcome === 'unknown' && !signal.aborted)
-    seeds.push(...validSeeds)
-  if (seeds.length === 0) return own
-  return executor.run({ spec: { ...run, seed: Math.min(...seeds) }, keep: 'unless-valid' }, signal)
+  if (!needsNearbySearch({ own, isShown })) return own
+  const seeds = countSeeds(one, own)
+  const seed = await findNearbySeed({ run, own, seeds, isShown, executor, signal })
+  if (seed === undefined) return own
+  return executor.run({ spec: { ...run, seed }, keep: 'unless-valid' }, signal)
 }
 
-const isAbandoned = ({ verdict }: RunResult): boolean => verdict.reasons.some(isAbandonment)
-
 /** On a deterministic backend, any change to the code moves the schedule of a seed. In real time, one run must do. */
-const countSeeds = ({ run }: Case): number => {
-  const { isInMemory, isDeterministic } = backends[run.backend]
+const countSeeds = (one: Case, own: RunResult): number => {
+  const { isInMemory, isDeterministic } = backends[one.run.backend]
   if (isInMemory) return SEEDS.inMemory
-  return isDeterministic ? SEEDS.deterministic : 1
+  if (!isDeterministic) return 1
+  return compareWithFinding(one, own) === undefined ? SEEDS.deterministic : SEEDS_ON_OTHER_MACHINE
 }

@@ -4,6 +4,7 @@
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { describeMachine } from '../../../results/machine.ts'
 import { listErrorReasons } from '../../../results/outcome.ts'
 import { TRACE_FILE } from '../../../results/store.ts'
 import { describeResult, type Executor, type RunResult } from '../../executor/executor.ts'
@@ -33,7 +34,8 @@ export const checkReplayDeterminism = async (
   const difference = findDifference(violation, replays)
   if (difference !== undefined) return { isExact: false, message: `not exact: ${difference}` }
   rmSync(join(replays[0].folder!, TRACE_FILE))
-  const message = 'exact: 2 of 2 replays gave the same history, byte for byte'
+  const machine = describeMachine(replays[0].run!.environment)
+  const message = `exact: 2 of 2 replays gave the same history, byte for byte, on ${machine}`
   return { isExact: true, message, replay: replays[0] }
 }
 

@@ -2,12 +2,14 @@
 
 import { cpSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { backendTraits } from '../../../results/backends.ts'
 import {
   type FindingPlan,
   findingFiles,
   findingSpec,
   type HuntRecord,
 } from '../../../results/finding.ts'
+import { machine } from '../../../results/machine.ts'
 import { formatReplayCommand } from '../../../results/replay-command.ts'
 import { PASSING_LOG } from '../../../results/report/message-lines.ts'
 import type { FoundAnomaly, RunRecord, VerdictRecord } from '../../../results/run.ts'
@@ -112,6 +114,7 @@ export const makeFinding = (
   return {
     version: 1,
     schism: version,
+    ...(backendTraits[run.backend].isInspectable && { exactOn: machine.parse(run.environment) }),
     ...spec,
     violates: { ...violates, ...(others.length > 0 && { others }) },
     schedule,

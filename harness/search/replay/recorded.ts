@@ -7,6 +7,7 @@ import { readStoredRun } from '../../../results/archive/stored.ts'
 import type { BackendName } from '../../../results/backends.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import { buildKnownBugSpec, type KnownBug } from '../../../results/known-bug.ts'
+import type { Machine } from '../../../results/machine.ts'
 import { readRun } from '../../../results/read-run.ts'
 import type { RunRecord, SystemSpec } from '../../../results/run.ts'
 import { files } from '../../../results/store.ts'
@@ -71,6 +72,8 @@ export interface RecordedRun {
   readonly folder?: string
   /** The type of the recorded run's anomaly; absent if that run had no violation. */
   readonly anomaly?: string
+  /** The machine on which the run had its violation. It has no fields if that is unknown, and is absent for a control. */
+  readonly machine?: Machine
   /** Differences from the recorded run, one per line, such as changes to schism since the finding was saved. */
   readonly differences: readonly string[]
 }
@@ -141,7 +144,7 @@ export const loadRecordedRun = async (
       ) ||
       Object.keys({ ...omitUndefined(parameters), ...options }).length > 0,
     ...('folder' in stored && { folder: stored.folder }),
-    ...omitUndefined({ anomaly: source.anomaly }),
+    ...omitUndefined({ anomaly: source.anomaly, machine: source.machine }),
     differences: [
       ...(source.findDifferences?.(found) ?? []),
       ...noteIgnoredVariables(source.code, chosen),
@@ -187,6 +190,7 @@ interface Source {
   /** The code that needs trust. A known bug has none, because it comes with schism. */
   readonly code: CodeSpec & SystemSpec
   readonly anomaly: string | undefined
+  readonly machine: Machine | undefined
   specify(found: ResolvedSystem): RunRequest
   findDifferences?(found: ResolvedSystem): readonly string[]
 }
@@ -195,6 +199,7 @@ const readKnownBug = (bug: KnownBug, isControl: boolean, backend?: BackendName):
   place: bug.title,
   code: { system: bug.system },
   anomaly: bug.anomaly,
+  machine: isControl ? undefined : {},
   specify: () => ({ backend: 'docker', ...buildKnownBugSpec(bug, isControl, backend) }),
 })
 
@@ -206,6 +211,7 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
       place: runFile,
       code: run,
       anomaly: readStoredRun(folder).verdict?.anomalies[0]?.type,
+      machine: run.environment,
       // Treat run.json as a plan file, so that its calls are validated.
       specify: () => ({ ...run, planFile: runFile }),
     }
@@ -213,13 +219,14 @@ const readFolder = ({ folder, planFile }: Extract<FoundRun, { folder: string }>)
   if (plan === undefined)
     throw new UsageError(`${planFile ?? folder}: expected a run (${files.run}) or a finding`)
   // A finding omits the compose file's environment variables, so read them from the saved run, if this folder is one.
-  const { variables } = readStoredRun(folder).run ?? {}
+  const { variables, environment } = readStoredRun(folder).run ?? {}
   // The user may have given the system another name.
   const planFor = ({ spec }: ResolvedSystem) => ({ ...plan, system: spec.system })
   return {
     place: planFile!,
     code: { ...plan, ...omitUndefined({ variables }) },
     anomaly: plan.violates.anomaly,
+    machine: plan.exactOn ?? environment ?? {},
     specify: (found) => ({
       ...findingToRequest(planFor(found), found.catalog),
       ...omitUndefined({ planFile }),
