@@ -39,7 +39,11 @@ const exclude = [
 const server = { deps: { external: [/\/dist\//] } }
 
 /** For tests that download nothing: Node reads these certificates at every start, which triples the time that it takes. */
-const env = { NODE_EXTRA_CA_CERTS: '' }
+const env = {
+  NODE_EXTRA_CA_CERTS: '',
+  // These tests need no container, so virtual time must not move into one.
+  SCHISM_VIRTUAL_TIME: 'host',
+}
 
 /** A busy machine needs time; one that is not never waits that long. */
 const expect = { poll: { timeout: 30_000 } }

@@ -126,12 +126,12 @@ const drawStops = (system: string, [firstNs, lastNs]: number[], counts: SharingC
     atNs = instants.sort((a, b) => a - b).shift()!
     return atNs
   }
-  const visit = async () => {
+  const onShellEnd = () => {
     visited.push(atNs)
     if (counts.requested + instants.length < SNAPSHOTS) instants.push(drawAfter(atNs))
     return instants.length > 0 && visited.length < MAX_INSTANTS ? takeNext() : undefined
   }
-  return { stop: { atNs: takeNext(), visit }, visited }
+  return { stop: { atNs: takeNext(), command: 'true', onStop: () => {}, onShellEnd }, visited }
 }
 
 const compareHistories = (system: string) =>

@@ -6,6 +6,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
+import { CONDA_NODE, nameBundlerBinding } from '../harness/backends/lockstep/in-engine/image.ts'
 import { openEngine } from '../harness/backends/shared/engine/engine.ts'
 import {
   condaLockKey,
@@ -17,17 +18,22 @@ import { findImageSource, toCondaPlatform } from '../harness/backends/shared/eng
 import { loadCatalog } from '../harness/base/catalog.ts'
 import { messageOf } from '../harness/base/errors.ts'
 import { withTempFolder } from '../harness/base/temp-folder.ts'
-import { debianReleases } from '../harness/plugin/container.ts'
+import { debianReleases, type Image } from '../harness/plugin/container.ts'
 import { updateNpmLocks } from './npm-locks.ts'
 
 const [architecture = 'amd64'] = process.argv.slice(2)
 const platform = toCondaPlatform(architecture)
 const old = readPins()
 const { systems } = await loadCatalog()
-const images = [...systems.values()].flatMap(({ image, versions = {} }) => [
-  image,
-  ...Object.values(versions),
-])
+const images: readonly Image[] = [
+  ...[...systems.values()].flatMap(({ image, versions = {} }) => [
+    image,
+    ...Object.values(versions),
+  ]),
+  // What the job containers of virtual time download.
+  { conda: [CONDA_NODE] },
+  { npm: nameBundlerBinding('amd64'), arm64: { npm: nameBundlerBinding('arm64') } },
+]
 const listSources = (one: string) => images.flatMap((image) => findImageSource(image, one) ?? [])
 const condaFiles = { ...old.condaFiles }
 

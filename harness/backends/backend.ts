@@ -6,6 +6,7 @@ import type { BackendName, BackendTraits } from '../../results/backends.ts'
 import type { RunRecord, RunSpec, SystemSpec } from '../../results/run.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import type { Catalog } from '../base/catalog.ts'
+import type { HelperProcess } from '../base/platform.ts'
 import type { Ability } from '../plugin/capabilities/abilities.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import type { System } from '../plugin/system.ts'
@@ -66,8 +67,41 @@ export interface RunRequirements extends Partial<Pick<RunSpec, 'faults' | 'nodes
 export interface ProbeRequest {
   /** Whether the runs need more than programs do. */
   readonly hasServers: boolean
+  /** If given, the backend also checks that the user's own program can run on this host. */
+  readonly target?: Target
   /** If given, the backend first builds what it needs to try its abilities. */
   readonly building?: Pick<ClusterRequest, 'progress' | 'signal'>
+}
+
+/** Another machine that executes a backend's jobs, because this host cannot. */
+export interface RemoteHost {
+  /** How many runs it can execute at once. */
+  readonly processors: number
+  /** @throws UsageError if it cannot run the target; EnvironmentError */
+  open(request: WorkspaceRequest): Promise<RemoteWorkspace>
+}
+
+export interface WorkspaceRequest
+  extends Pick<ClusterRequest, 'progress' | 'signal'>,
+    Pick<OpenOptions, 'advise'> {
+  readonly target: Target
+  /** One of the runs. */
+  readonly run: RunSpec
+  /** The user's files that the runs name. */
+  readonly files: readonly string[]
+  /** The working folder and the store, as absolute paths. */
+  readonly cwd: string
+  readonly store: string
+  /** Whether the user will open a shell there. */
+  readonly isInspected: boolean
+}
+
+/** A place on a remote host that has schism and copies of the user's files. `toContainerPath` gives their paths. */
+export interface RemoteWorkspace {
+  /** @param module the helper's main module, such as `harness/executor/runner-main.js` */
+  fork(module: string, onMessage: (message: never) => void): HelperProcess
+  hasEnded(): boolean
+  close(): Promise<void>
 }
 
 export interface OpenOptions {
@@ -121,6 +155,8 @@ export interface Backend extends BackendTraits {
   probe(request: ProbeRequest): Promise<readonly SupportCheck[]>
   /** The thorough checks of `schism doctor`. Absent if the backend needs nothing from the host. */
   examine?(context: Pick<ClusterRequest, 'progress' | 'signal'>): Promise<readonly SupportCheck[]>
+  /** Returns the machine that executes the jobs; undefined if that is this host. Absent if it always is. */
+  findRemoteHost?(request: ProbeRequest): Promise<RemoteHost | undefined>
   /** Prepares a run that the backend has accepted. @throws EnvironmentError if this host cannot run it */
   open(run: RunRecord, target: Target, options: OpenOptions): Promise<Environment>
   /** Opens a shell beside the nodes of a stopped run. Present if `isInspectable`. @returns the shell's exit code */

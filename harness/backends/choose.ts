@@ -31,7 +31,8 @@ export const findAlternative = (
 ): BackendName | undefined =>
   listCompatibleBackends(demand).find(({ name }) => name !== backend)?.name
 
-const advise = (demand: RunRequirements, backend: BackendName): string => {
+/** Returns the end of an error message that names another backend for a run; empty if there is none. */
+export const adviseOtherBackend = (demand: RunRequirements, backend: BackendName): string => {
   const other = findAlternative(demand, backend)
   if (other === undefined) return ''
   // `--hosts` implies its backend, so the option has no such value.
@@ -42,7 +43,7 @@ const advise = (demand: RunRequirements, backend: BackendName): string => {
 export const requireCompatibleBackend = (demand: RunRequirements, backend: BackendName): void => {
   const refusal = backends[backend].refuse(demand)
   if (refusal !== undefined)
-    throw new UsageError(`--backend ${backend}: ${refusal}${advise(demand, backend)}`)
+    throw new UsageError(`--backend ${backend}: ${refusal}${adviseOtherBackend(demand, backend)}`)
 }
 
 const canRunServersOnVirtualTime = async (
@@ -55,7 +56,7 @@ const canRunServersOnVirtualTime = async (
   const refusal = backends.lockstep.refuse({ target })
   const obstacle = refusal
     ? `virtual time ${refusal}`
-    : await findObstacle(backends.lockstep, { hasServers: true })
+    : await findObstacle(backends.lockstep, { hasServers: true, target })
   if (obstacle !== undefined) remark?.(`running in containers: ${obstacle}`)
   return obstacle === undefined
 }
@@ -91,7 +92,7 @@ export const chooseBackend = async (
     remark?.(`using --backend ${first.name}: ${usual.name} ${usual.refuse(demand)}`)
   // Servers need the container engine on every backend, so only a program can move to one that needs less from the host.
   const second = target.program && findAlternative(demand, first.name)
-  const obstacle = second && (await findObstacle(first, { hasServers: false }))
+  const obstacle = second && (await findObstacle(first, { hasServers: false, target }))
   if (second === undefined || obstacle === undefined) return first.name
   remark?.(`running in real time: ${obstacle}`)
   return second
@@ -137,6 +138,6 @@ export const openBackend = async (
   requireCompatibleBackend(demand, run.backend)
   return backends[run.backend].open(run, target, {
     ...options,
-    advise: () => advise(demand, run.backend),
+    advise: () => adviseOtherBackend(demand, run.backend),
   })
 }

@@ -51,6 +51,5 @@ export interface ShellRequest {
   readonly folder: string
   /** Without a command, the shell is interactive. */
   readonly command: string | undefined
-  readonly printLine: (line: string) => void
   readonly signal: AbortSignal
 }

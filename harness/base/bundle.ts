@@ -14,6 +14,8 @@ export interface BundleRequest {
   readonly define?: Readonly<Record<string, string>>
   /** Whether the source map has absolute paths. The bundle then differs from host to host. */
   readonly hasAbsoluteSources?: boolean
+  /** Receives the path of each file that goes into the bundle. */
+  readonly onFile?: (path: string) => void
   /** Packages that the bundle imports by name at run time. */
   readonly external?: readonly string[]
   /** Returns the file to bundle for an imported package, or undefined to let the bundler find it. Same arguments as `outside`. */
@@ -54,7 +56,10 @@ export const bundle = async (request: BundleRequest): Promise<string> => {
       if (found === undefined) return inside?.(name, from, find)
       return { id: pathToFileURL(found).href, external: true }
     },
-    load: (id) => (id === file ? text : undefined),
+    load: (id) => {
+      if (isAbsolute(id)) request.onFile?.(id)
+      return id === file ? text : undefined
+    },
   }
   try {
     const built = await rolldown({

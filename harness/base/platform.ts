@@ -84,6 +84,35 @@ export const forkHelper = (module: URL, options: HelperOptions = {}): ChildProce
   return child
 }
 
+/** Resolves when a child has ended or has failed to start, with a few words that say how. */
+export const awaitEnd = (child: ChildProcess): Promise<string> =>
+  new Promise((resolve) => {
+    child.on('close', (code, signal) => resolve(signal ?? `exit code ${code}`))
+    child.on('error', (error) => resolve(error.message))
+  })
+
+/** A helper on this host or on another one. */
+export interface HelperProcess {
+  /** Sends JSON data. Does nothing if the helper has ended. */
+  send(message: unknown): void
+  /** Kills the helper with its children. */
+  kill(): void
+  /** As from `awaitEnd`. */
+  readonly ended: Promise<string>
+}
+
+/** Whether this process's Node also runs on another Linux with glibc. Node's own builds do; those of distributions do not. */
+export const isNodePortable = (): boolean => {
+  const settings = Object.entries(process.config.variables)
+  const usesLibraries = settings.some(([name, value]) => name.startsWith('node_shared') && value)
+  if (process.platform !== 'linux' || usesLibraries) return false
+  const { header } = process.report.getReport() as { header: { glibcVersionCompiler?: string } }
+  return Number.parseInt(header.glibcVersionCompiler?.split('.')[1] ?? '', 10) <= DEBIAN_GLIBC
+}
+
+/** The minor version of glibc in Debian 12. */
+const DEBIAN_GLIBC = 36
+
 /** Called in a helper from `forkHelper`: kills it and its children, except those that are helpers themselves. */
 export const killOwnTree = (): void =>
   void process.kill(isWindows ? process.pid : -process.pid, 'SIGKILL')

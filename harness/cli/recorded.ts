@@ -74,7 +74,7 @@ export const openRecordedRun = async (
     !isChosen &&
     backend.isInspectable &&
     findAlternative(toRunRequirements(run, target), backend.name)
-  const obstacle = other && (await findObstacle(backend, { hasServers: !target.program }))
+  const obstacle = other && (await findObstacle(backend, { hasServers: !target.program, target }))
   if (other && obstacle) {
     warn(`${args.run}: ${obstacle}; using --backend ${other}, which does not repeat a run exactly`)
     recorded = await load(other)

@@ -1,6 +1,6 @@
-/** `schism replay --stop-at` on virtual time: a shell on this host, beside the files, logs and processes of the stopped nodes. */
+/** `schism replay --stop-at` on virtual time: a shell beside the files, logs and processes of the stopped nodes. */
 
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import {
@@ -10,13 +10,10 @@ import {
   VALID,
 } from '../../results/outcome.ts'
 import { files } from '../../results/store.ts'
-import { NEXT_STOP_FILE, type StoppedRun } from '../backends/controls.ts'
-import { backends } from '../backends/index.ts'
 import { collectErrorMessages, EnvironmentError, UsageError } from '../base/errors.ts'
 import { withTempFolder } from '../base/temp-folder.ts'
-import type { Executor } from '../executor/executor.ts'
+import type { Executor, ShellEnd } from '../executor/executor.ts'
 import { withLocalExecutor } from '../executor/local.ts'
-import { sanitizeLogs } from '../run/clean-records.ts'
 import { describeDivergence } from '../search/minimize/divergence.ts'
 import { findStop, parseStopAt, type StopAt } from '../search/replay/stop-at.ts'
 import { warn } from './command.ts'
@@ -30,8 +27,6 @@ interface Tour {
   readonly replay: Replay
   /** The folder of a whole replay, in which instants are looked up. */
   readonly whole: string
-  /** The folder in which each shell opens. */
-  readonly folder: string
   readonly command: string | undefined
   /** The instants that are still to visit, in order. */
   readonly instants: Instant[]
@@ -45,8 +40,9 @@ export const replayWithStops = async (
   stops: readonly StopAt[],
 ): Promise<Conclusion> => {
   const command = args.exec ?? (process.stdin.isTTY ? undefined : await text(process.stdin))
+  const printLine = (line: string): void => replay.progress.printLine(line)
   return withTempFolder((store) =>
-    withLocalExecutor({ store, limits: parseCheckLimits(args) }, async (executor) => {
+    withLocalExecutor({ store, printLine, limits: parseCheckLimits(args) }, async (executor) => {
       // The program may have changed since the recording, so look up the instants in a new run.
       const whole = await runToEnd(executor, replay)
       const { folder = '', isChanged } = replay.recorded
@@ -56,7 +52,6 @@ export const replayWithStops = async (
       const tour: Tour = {
         replay,
         whole: whole.folder,
-        folder: join(store, 'stopped'),
         command,
         instants: stops.map((stop) => findStop(stop, whole.folder)),
         exitCodes: [],
@@ -71,47 +66,49 @@ export const replayWithStops = async (
   )
 }
 
+const SHELL_HINT =
+  'All nodes are stopped. Try "cat processes", "ls logs NODE/files" or "gdb -x NODE/gdb". ' +
+  '"exit" ends the run, and "echo 8s > next; exit" goes to another instant.'
+
 /** Visits instants until the next one lies in the past. The run that then starts shares its beginning with this one. */
 const goForward = async (executor: Executor, tour: Tour): Promise<void> => {
-  const { instants, replay } = tour
+  const { instants, replay, command } = tour
   const ended = new AbortController()
-  const visit = async (stopped: StoppedRun): Promise<number | undefined> => {
+  let problem: string | undefined
+  const onStop = (): void => {
+    replay.progress.printLine(`stopped at ${instants[0]!.says}`)
+    if (command === undefined) replay.progress.printLine(SHELL_HINT)
+  }
+  const onShellEnd = ({ exitCode, next: wanted }: ShellEnd): number | undefined => {
     const instant = instants.shift()!
-    await openShell(stopped, instant, tour)
-    const [next] = instants
+    tour.exitCodes.push(exitCode)
+    if (wanted !== undefined) problem = addInstant(wanted, instant, tour)
+    const next = problem === undefined ? instants[0] : undefined
     if (next === undefined || next.atNs <= instant.atNs) ended.abort()
     return next?.atNs
   }
   const { verdict } = await executor.run(
     { spec: replay.recorded.run, keep: 'never' },
     AbortSignal.any([replay.signal, ended.signal]),
-    { stop: { atNs: instants[0]!.atNs, visit } },
+    { stop: { atNs: instants[0]!.atNs, command, onStop, onShellEnd } },
   )
   replay.signal.throwIfAborted()
+  if (problem !== undefined) throw new UsageError(problem)
   if (!ended.signal.aborted)
     throw new EnvironmentError(
       listErrorReasons(verdict)[0]?.message ?? `the run ended before ${instants[0]?.says}`,
     )
 }
 
-const openShell = async (stopped: StoppedRun, instant: Instant, tour: Tour): Promise<void> => {
-  const { folder, command, whole, instants } = tour
-  const { recorded, progress, signal } = tour.replay
-  const printLine = (line: string) => progress.printLine(line)
-  printLine(`stopped at ${instant.says}`)
-  rmSync(folder, { recursive: true, force: true })
-  const saveLogs = (logs: string) => stopped.saveLogs(logs).then(() => sanitizeLogs(logs))
-  const request = { folder, command, printLine, signal }
-  const backend = backends[recorded.run.backend]
-  tour.exitCodes.push(await backend.openShell!({ ...stopped, saveLogs }, request))
-
-  const file = join(folder, NEXT_STOP_FILE)
-  if (!existsSync(file)) return
-  const when = readFileSync(file, 'utf8').trim()
-  const [problem] = collectErrorMessages(() => instants.unshift(findStop(parseStopAt(when), whole)))
-  if (problem === undefined) return
-  if (command !== undefined) throw new UsageError(problem)
+/** Adds the instant that a shell has asked for. Returns the problem if a command has named none that exists. */
+const addInstant = (wanted: string, current: Instant, tour: Tour): string | undefined => {
+  const { command, whole, instants } = tour
+  const [problem] = collectErrorMessages(() =>
+    instants.unshift(findStop(parseStopAt(wanted), whole)),
+  )
+  if (problem === undefined || command !== undefined) return problem
   // A typing error must not end the session.
   warn(problem)
-  instants.unshift(instant)
+  instants.unshift(current)
+  return undefined
 }

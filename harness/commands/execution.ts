@@ -67,7 +67,12 @@ export const withExecutors = <T>(
   markCodeTrusted(runs)
   const options = { store, limits, jobs, printLine }
   return withLocalExecutor({ ...options, observer }, async (local) => {
-    if (address === undefined) return use({ executor: local, local })
+    if (address === undefined) {
+      // A remote host decides how many runs take place at once.
+      for (const run of runs)
+        await local.remote.findHost(run, { progress: printLine, signal: context.signal })
+      return use({ executor: local, local })
+    }
     // Import the queue lazily, because BullMQ is slow to load.
     const { withQueue } = await import('../executor/queue/open-queue.ts')
     return withQueue({ ...options, address, title, backends: names, runs, warn }, (queue) =>

@@ -30,7 +30,24 @@ export interface Commit {
 export interface RunWatcher {
   readonly progress?: RunProgress
   /** Stops a run on virtual time for inspection. */
-  readonly stop?: RunControls['stop']
+  readonly stop?: StopWatcher
+}
+
+/** Opens a shell beside the nodes of a run at some instants. */
+export interface StopWatcher {
+  /** The first instant. */
+  readonly atNs: number
+  /** Without a command, the shell is interactive. */
+  readonly command: string | undefined
+  onStop(): void
+  /** Returns the next instant, ns; undefined lets the run go on to its end. */
+  onShellEnd(end: ShellEnd): number | undefined | Promise<number | undefined>
+}
+
+export interface ShellEnd {
+  readonly exitCode: number
+  /** The instant that the user has asked for next, as text. */
+  readonly next?: string
 }
 
 /** Receives the start, events and end of every run of an executor. */

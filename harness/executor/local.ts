@@ -1,7 +1,8 @@
-/** The executor for this host: a pool of child processes that are reused between jobs. */
+/** The executor for this host: a pool of child processes that are reused between jobs. Some may be in the container engine. */
 import { setMaxListeners } from 'node:events'
 import type { BackendName } from '../../results/backends.ts'
 import { INTERRUPTION } from '../../results/outcome.ts'
+import type { RemoteHost, RemoteWorkspace } from '../backends/backend.ts'
 import { backends, defaultConcurrency, estimateMs } from '../backends/index.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { succeeds } from '../base/promises.ts'
@@ -17,6 +18,7 @@ import {
   type RunWatcher,
 } from './executor.ts'
 import { JobRunner } from './job-runner.ts'
+import { RemoteWorkspaces } from './remote.ts'
 import { RunnerProcess } from './runner.ts'
 import { CoreSemaphore } from './slots.ts'
 
@@ -36,6 +38,7 @@ export class LocalExecutor implements Executor {
   private readonly idle: RunnerProcess[] = []
   private readonly slots = new Map<BackendName, CoreSemaphore>()
   private readonly here = new JobRunner()
+  readonly remote = new RemoteWorkspaces()
   private readonly checkout = new Checkout()
   /** The commit that is checked out, and the working directory of its runs. */
   private current: { readonly hash: string; readonly cwd: Promise<string> } | undefined
@@ -44,7 +47,8 @@ export class LocalExecutor implements Executor {
 
   concurrency(backend: BackendName): number {
     // Runs against the same hosts would disturb each other.
-    return backends[backend].isExternal ? 1 : (this.options.jobs ?? defaultConcurrency(backend))
+    if (backends[backend].isExternal) return 1
+    return this.options.jobs ?? this.remote.processors.get(backend) ?? defaultConcurrency(backend)
   }
 
   backlog(backend: BackendName): number {
@@ -52,9 +56,24 @@ export class LocalExecutor implements Executor {
   }
 
   /**
-   * Executes a job in a child process. A job with a watcher executes in this process instead, because it needs the terminal.
+   * Executes a job in a child process. A job with a watcher executes in this process instead, because it needs the terminal,
+   * unless this host cannot run it.
    */
   run(job: Job, signal: AbortSignal, watcher?: RunWatcher): Promise<RunResult> {
+    return this.remote.findHost(job.spec, { progress: this.printLine, signal }).then(
+      (host) => this.runOn(host, job, signal, watcher),
+      (error: unknown) => failedResult(job, classifyError(error)),
+    )
+  }
+
+  private readonly printLine = (line: string): void => this.options.printLine?.(line)
+
+  private runOn(
+    host: RemoteHost | undefined,
+    job: Job,
+    signal: AbortSignal,
+    watcher: RunWatcher | undefined,
+  ): Promise<RunResult> {
     const { backend } = job.spec
     const options = { store: this.options.store, limits: { ...this.options.limits, ...job.limits } }
     if (!this.slots.has(backend))
@@ -66,11 +85,11 @@ export class LocalExecutor implements Executor {
       const { observer } = this.options
       // Runs on real hosts need the terminal too, because their fault commands may prompt for a password.
       const needsTerminal = watcher !== undefined || backends[backend].isExternal
-      if (needsTerminal && job.commit === undefined && observer === undefined)
+      if (needsTerminal && !job.commit && !observer && !host)
         return this.here.run(job, { ...watcher, ...options, signal })
       observer?.onStart(job)
-      const result = await this.runInChild(job, options, signal).catch((error: unknown) =>
-        failedResult(job, classifyError(error)),
+      const result = await this.runInChild(job, options, signal, host && { host, watcher }).catch(
+        (error: unknown) => failedResult(job, classifyError(error)),
       )
       observer?.onEnd(job, result)
       return result
@@ -87,6 +106,7 @@ export class LocalExecutor implements Executor {
   private async closeRunners(): Promise<void> {
     await Promise.all([...this.runners].map((runner) => runner.close()))
     this.runners.clear()
+    await this.remote.close()
   }
 
   /** Checks out and builds a commit. Restarts the child processes, because each process caches the user's TypeScript files. */
@@ -104,21 +124,37 @@ export class LocalExecutor implements Executor {
     job: Job,
     options: ExecutorOptions,
     signal: AbortSignal,
+    remote: { readonly host: RemoteHost; readonly watcher: RunWatcher | undefined } | undefined,
   ): Promise<RunResult> {
     const { deadlineMs = estimateMs(job.spec, 'deadline') + options.limits.timeoutMs } =
       this.options
     const cwd = job.commit && (await this.checkOut(job.commit, signal))
+    const workspace = await (remote &&
+      this.remote.ensure(remote.host, job, {
+        cwd: cwd ?? process.cwd(),
+        store: options.store,
+        isInspected: remote.watcher?.stop !== undefined,
+        progress: this.printLine,
+        signal,
+      }))
     signal.throwIfAborted()
-    let runner = this.idle.pop()
-    while (runner?.isUsable === false) runner = this.idle.pop()
     const { printLine, observer } = this.options
-    runner ??= new RunnerProcess({ cwd, printLine, observer })
+    const runner =
+      this.takeIdle(workspace) ?? new RunnerProcess({ cwd, workspace, printLine, observer })
     this.runners.add(runner)
-    const result = await runner.run(job, options, signal, deadlineMs)
+    const result = await runner.run(job, options, signal, deadlineMs, remote?.watcher)
     if (runner.isUsable) this.idle.push(runner)
     else this.runners.delete(runner)
     if (runner.hasCrashed) await succeeds(backends[job.spec.backend].clean({ all: false }))
     return result
+  }
+
+  private takeIdle(workspace: RemoteWorkspace | undefined): RunnerProcess | undefined {
+    const at = this.idle.findLastIndex((one) => one.isUsable && one.options.workspace === workspace)
+    if (at >= 0) return this.idle.splice(at, 1)[0]
+    // A new runner takes the place of one in another workspace, so that their number stays bounded.
+    void this.idle.shift()?.close()
+    return undefined
   }
 }
 

@@ -11,12 +11,30 @@ import { createSerialQueue, succeeds } from '../base/promises.ts'
 import { keepThreadPoolAwake } from '../base/thread-pool.ts'
 import { abortRunsWithError, hasAbortedRun } from '../base/uncaught.ts'
 import type { RunProgress } from '../run/progress.ts'
-import { type ExecutorOptions, failedResult, type Job, type RunResult } from './executor.ts'
+import {
+  type ExecutorOptions,
+  failedResult,
+  type Job,
+  type RunResult,
+  type ShellEnd,
+  type StopWatcher,
+} from './executor.ts'
 import { JobRunner } from './job-runner.ts'
+import { collectFiles, type ResultWithFiles } from './run-files.ts'
 
-/** A message from the parent: a job, `interrupt` to end the current run, or `close` to end the process too. */
+export interface JobMessage extends ExecutorOptions {
+  readonly job: Job
+  /** Which events the parent wants: those of faults, or all that its live progress shows. */
+  readonly events: 'none' | 'faults' | 'live'
+  readonly stop?: Pick<StopWatcher, 'atNs' | 'command'>
+  /** Given if the parent is on another machine: the path of its store. The result then brings the run's files. */
+  readonly parentStore?: string
+}
+
+/** A message from the parent: a job, the answer to `shellEnd`, `interrupt` to end the current run, or `close` to end the process too. */
 export type MessageToRunner =
-  | ({ readonly job: Job; readonly isObserved: boolean } & ExecutorOptions)
+  | JobMessage
+  | { readonly nextNs: number | null }
   | 'interrupt'
   | 'close'
 
@@ -26,9 +44,12 @@ export type MessageToRunner =
  */
 export type MessageFromRunner =
   | { readonly line: string }
-  | { readonly event: HistoryEvent }
+  | { readonly events: readonly HistoryEvent[] }
+  | { readonly status: 'start' | 'stop' }
+  | { readonly isStopped: true }
+  | { readonly shellEnd: ShellEnd }
   | { readonly isExecuted: true }
-  | { readonly result: RunResult; readonly isLast?: true }
+  | (Partial<ResultWithFiles> & { readonly result: RunResult; readonly isLast?: true })
 
 // This process writes to the parent's standard error, so its output must be filtered too.
 guardOutput()
@@ -45,10 +66,42 @@ const send = (message: MessageFromRunner): Promise<unknown> =>
 /** Forwards progress to the parent's observer, except client operations, which are too frequent. */
 const progress: RunProgress = {
   printLine: (line) => void send({ line }),
-  handleEvent: (event) => void (event.process === 'nemesis' && send({ event })),
+  handleEvent: (event) => void (event.process === 'nemesis' && send({ events: [event] })),
   start: () => {},
   stop: () => {},
 }
+
+/** How long the events of clients wait, so that one message carries many. */
+const BATCH_MS = 200
+let batch: HistoryEvent[] = []
+
+/** Forwards all that the parent's status line needs. That only counts the operations, so their values stay here. */
+const liveProgress: RunProgress = {
+  ...progress,
+  start: () => void send({ status: 'start' }),
+  stop: () => void send({ status: 'stop' }),
+  handleEvent: (event) => {
+    if (event.process === 'nemesis') return progress.handleEvent(event)
+    if (event.type === 'invoke' || batch.push({ ...event, value: null }) > 1) return
+    setTimeout(() => {
+      void send({ events: batch })
+      batch = []
+    }, BATCH_MS)
+  },
+}
+
+let resume: ((nextNs: number | undefined) => void) | undefined
+
+/** Lets the parent decide about the stops of a run. */
+const forwardStops = (stop: NonNullable<JobMessage['stop']>): StopWatcher => ({
+  ...stop,
+  onStop: () => void send({ isStopped: true }),
+  onShellEnd: (shellEnd) =>
+    new Promise((resolve) => {
+      resume = resolve
+      void send({ shellEnd })
+    }),
+})
 
 /** Each run asks the engine to build a user's image again, which should be said only once. */
 const imageLines = new Set<string>()
@@ -77,7 +130,8 @@ const close = (): void => {
 process.on('message', (message: MessageToRunner) => {
   if (message === 'interrupt') return interrupt()
   if (message === 'close') return close()
-  const { job, isObserved, ...options } = message
+  if ('nextNs' in message) return resume?.(message.nextNs ?? undefined)
+  const { job, events, stop, parentStore, ...options } = message
   current = { job, interrupt: new AbortController() }
   const { signal } = current.interrupt
   void inTurn(async () => {
@@ -85,9 +139,11 @@ process.on('message', (message: MessageToRunner) => {
       ...options,
       signal,
       onExecuted: () => void send({ isExecuted: true }),
-      progress: isObserved ? progress : imageProgress,
+      progress: { none: imageProgress, faults: progress, live: liveProgress }[events],
+      ...(stop && { stop: forwardStops(stop) }),
     })
-    await send(hasAbortedRun() ? { result, isLast: true } : { result })
+    const whole = parentStore ? collectFiles(result, options.store, parentStore) : { result }
+    await send({ ...whole, ...(hasAbortedRun() && { isLast: true }) })
   })
 })
 process.on('disconnect', close)

@@ -1,18 +1,25 @@
 /** The parent's handle on a child process that executes jobs. Unlike a thread, a process can be killed with its children. */
-import type { ChildProcess } from 'node:child_process'
+import { resolve } from 'node:path'
+import { omitUndefined } from '../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
+import { toContainerPath, toPortablePath, withForwardSlashes } from '../../results/platform.ts'
 import { formatDuration } from '../../results/report/text.ts'
+import { mapPaths } from '../../results/user-system.ts'
+import type { RemoteWorkspace } from '../backends/backend.ts'
 import { backends } from '../backends/index.ts'
+import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
-import { forkHelper, killTree } from '../base/platform.ts'
+import { awaitEnd, forkHelper, type HelperProcess, killTree } from '../base/platform.ts'
 import {
   type ExecutorOptions,
   failedResult,
   type Job,
   type RunObserver,
   type RunResult,
+  type RunWatcher,
 } from './executor.ts'
-import type { MessageFromRunner, MessageToRunner } from './runner-main.ts'
+import { writeFiles } from './run-files.ts'
+import type { JobMessage, MessageFromRunner, MessageToRunner } from './runner-main.ts'
 
 /**
  * Time for healing faults and removing containers, ms. A simulation has nothing to clean up, so it only has to stop. Once it has
@@ -23,8 +30,49 @@ const GRACE_MS = { real: 90_000, simulated: 3000 }
 export interface RunnerOptions {
   /** The working directory of the runs; absent: that of this process. */
   readonly cwd?: string | undefined
+  /** Where the process runs; absent: on this host. */
+  readonly workspace?: RemoteWorkspace | undefined
   readonly printLine?: ((line: string) => void) | undefined
   readonly observer?: RunObserver | undefined
+}
+
+const forkHere = (
+  cwd: string | undefined,
+  onMessage: (message: MessageFromRunner) => void,
+): HelperProcess => {
+  const child = forkHelper(new URL('./runner-main.js', import.meta.url), { cwd, stderr: 'inherit' })
+  child.on('message', onMessage)
+  return {
+    ended: awaitEnd(child),
+    // Ignore send errors: if the child has died, its end settles the job.
+    send: (message) => child.send(message as MessageToRunner, () => {}),
+    kill: () => killTree(child),
+  }
+}
+
+/** Writes the paths of the user's files so that they are valid in a workspace too. Only those of Windows change. */
+const withPortablePaths = (job: Job): Job => {
+  const { userSystem, workloadFile, plugIns } = job.spec
+  let hasMoved = false
+  const move = (path: string): string => {
+    hasMoved ||= toPortablePath(path) !== path
+    return toPortablePath(path)
+  }
+  const files = {
+    userSystem: userSystem && mapPaths(userSystem, move),
+    workloadFile: workloadFile && move(workloadFile),
+    plugIns: plugIns?.map(move),
+  }
+  return hasMoved ? { ...job, spec: { ...job.spec, ...omitUndefined(files) } } : job
+}
+
+/** The job that a runner is executing. */
+interface CurrentJob {
+  readonly job: Job
+  readonly store: string
+  readonly watcher: RunWatcher | undefined
+  /** Takes the result, or a description of how the process died. */
+  settle(ending: RunResult | string): void
 }
 
 export class RunnerProcess {
@@ -32,33 +80,20 @@ export class RunnerProcess {
   isUsable = true
   /** Whether the process died during a run, and so may have left containers behind. */
   hasCrashed = false
-  private readonly child: ChildProcess
-  private readonly ended: Promise<string>
+  private readonly child: HelperProcess
   private graceMs = GRACE_MS.simulated
   private killer: NodeJS.Timeout | undefined
   private onExecuted: (() => void) | undefined
-  private settle: ((result: RunResult) => void) | undefined
-  private job: Job | undefined
-  private readonly isObserved: boolean
+  private current: CurrentJob | undefined
 
-  constructor({ cwd, printLine, observer }: RunnerOptions) {
-    this.isObserved = observer !== undefined
-    this.child = forkHelper(new URL('./runner-main.js', import.meta.url), {
-      cwd,
-      stderr: 'inherit',
-    })
-    this.child.on('message', (message: MessageFromRunner) => {
-      if ('line' in message) return printLine?.(message.line)
-      if ('event' in message) return observer?.onEvent(this.job!, message.event)
-      if ('isExecuted' in message) return this.onExecuted?.()
-      if (message.isLast) this.noteCrash()
-      this.settle?.(message.result)
-    })
-    this.ended = new Promise<string>((resolve) => {
-      this.child.on('close', (code, signal) => resolve(signal ?? `exit code ${code}`))
-      this.child.on('error', (error) => resolve(error.message))
-    }).finally(() => {
+  constructor(readonly options: RunnerOptions) {
+    const receive = (message: MessageFromRunner): void => void this.receive(message)
+    this.child =
+      options.workspace?.fork('harness/executor/runner-main.js', receive) ??
+      forkHere(options.cwd, receive)
+    void this.child.ended.then((how) => {
       this.isUsable = false
+      this.current?.settle(how)
     })
   }
 
@@ -68,6 +103,7 @@ export class RunnerProcess {
     options: ExecutorOptions,
     signal: AbortSignal,
     deadlineMs: number,
+    watcher?: RunWatcher,
   ): Promise<RunResult> {
     const begun = monotonicMs()
     const isSimulated = backends[job.spec.backend].isInMemory
@@ -83,10 +119,14 @@ export class RunnerProcess {
     const interrupt = (): void => stop(INTERRUPTION)
     const message = `the run did not end within ${formatDuration(deadlineMs)}`
     const timer = setTimeout(() => stop({ code: 'run-timeout', message }), deadlineMs)
+    // The user decides how long a shell stays open.
+    if (watcher?.stop !== undefined) clearTimeout(timer)
     signal.addEventListener('abort', interrupt)
-    this.job = job
-    const { store, limits } = options
-    const ending = await this.sendJob({ job, store, limits, isObserved: this.isObserved })
+    const ending = await new Promise<RunResult | string>((settle) => {
+      this.current = { job, store: options.store, watcher, settle }
+      this.send(this.describeJob(job, options, watcher))
+    })
+    watcher?.progress?.stop()
     signal.removeEventListener('abort', interrupt)
     clearTimeout(timer)
     this.cancelKill()
@@ -106,13 +146,13 @@ export class RunnerProcess {
   async close(): Promise<void> {
     this.isUsable = false
     this.send('close')
-    const timer = setTimeout(() => killTree(this.child), this.graceMs)
-    await this.ended
+    const timer = setTimeout(() => this.child.kill(), this.graceMs)
+    await this.child.ended
     clearTimeout(timer)
   }
 
   private killAfterGrace(): void {
-    this.killer ??= setTimeout(() => killTree(this.child), this.graceMs)
+    this.killer ??= setTimeout(() => this.child.kill(), this.graceMs)
   }
 
   private cancelKill(): void {
@@ -127,28 +167,55 @@ export class RunnerProcess {
     this.killAfterGrace()
   }
 
-  /** Sends a job to the child. Returns its result, or a description of how the process died. */
-  private sendJob(message: MessageToRunner): Promise<RunResult | string> {
-    return new Promise((resolve) => {
-      const onClose = (): void => void this.ended.then(resolve)
-      this.settle = (result) => {
-        this.child.off('close', onClose).off('error', onClose)
-        resolve(result)
+  private describeJob(job: Job, options: ExecutorOptions, watcher: RunWatcher = {}): JobMessage {
+    const { progress, stop } = watcher
+    const { workspace, observer } = this.options
+    const store = resolve(options.store)
+    return {
+      job: workspace ? withPortablePaths(job) : job,
+      limits: options.limits,
+      events: progress ? 'live' : observer ? 'faults' : 'none',
+      ...(stop && { stop: { atNs: stop.atNs, command: stop.command } }),
+      ...(workspace
+        ? { store: toContainerPath(store), parentStore: withForwardSlashes(store) }
+        : { store: options.store }),
+    }
+  }
+
+  private async receive(message: MessageFromRunner): Promise<void> {
+    const { job, store, settle, watcher: { progress, stop } = {} } = this.current!
+    const { printLine, observer } = this.options
+    if ('line' in message)
+      return progress ? progress.printLine(message.line) : printLine?.(message.line)
+    if ('status' in message) return progress?.[message.status]()
+    if ('isExecuted' in message) return this.onExecuted?.()
+    if ('isStopped' in message) return stop?.onStop()
+    if ('shellEnd' in message)
+      return this.send({ nextNs: (await stop?.onShellEnd(message.shellEnd)) ?? null })
+    if ('events' in message) {
+      for (const event of message.events) {
+        progress?.handleEvent(event)
+        if (event.process === 'nemesis') observer?.onEvent(job, event)
       }
-      this.child.once('close', onClose).once('error', onClose)
-      this.send(message)
-    })
+      return
+    }
+    if (message.isLast) this.noteCrash()
+    try {
+      writeFiles(message.files ?? {}, store)
+      settle(message.result)
+    } catch (error) {
+      settle(failedResult(job, classifyError(error)))
+    }
   }
 
   private noteCrash(): void {
     this.isUsable = false
     this.hasCrashed = true
     // Kill the whole process tree, because tested programs may have outlived the child.
-    killTree(this.child)
+    this.child.kill()
   }
 
   private send(message: MessageToRunner): void {
-    // Ignore send errors: if the child has died, its exit handler settles the job.
-    this.child.send(message, () => {})
+    this.child.send(message)
   }
 }

@@ -45,11 +45,13 @@ export const SIMULATED_PROGRESS_MS = 4000
 /** The minimum request rate per second. Maelstrom programs are exempt, because its tutorial runs elections without clients. */
 const MIN_RATE = 0.1
 
-const host = {
+/** The machine of this process. A run records the one that executes it, which need not have planned it. */
+export const hostFacts = {
   schism: version,
   node: process.version,
   kernel: release(),
   platform: `${process.platform}/${process.arch}`,
+  processor: cpus()[0]?.model.trim() ?? 'unknown',
   cpus: String(cpus().length),
 }
 
@@ -126,7 +128,7 @@ export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
     ...(backendTraits[backend].isInMemory
       ? { progress: { withinMs: progressMs ?? SIMULATED_PROGRESS_MS } }
       : {}),
-    environment: host,
+    environment: hostFacts,
   }
 }
 

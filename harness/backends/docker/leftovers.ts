@@ -17,6 +17,7 @@ export interface RunResource {
   readonly labels: Labels
   /** The creation time by the engine's clock, in ms since 1970. */
   readonly createdMs: number
+  readonly isRunning?: boolean
   readonly isNetwork?: true
   readonly isOverlay?: boolean
 }
@@ -24,7 +25,7 @@ export interface RunResource {
 /** The grace period for a starting cluster: the longest time from creating a resource to connecting to the agent. */
 export const STARTUP_GRACE_MS = 60_000
 
-/** The grace period for containers that have no agent, such as those that build the supervisor for virtual time. */
+/** The grace period for containers that have no agent, such as those that copy the files of an image. */
 const WITHOUT_AGENT_MS = 3_600_000
 
 /** Finds the dead runs among the owners of these resources, which may be on several engines. @returns their keys */
@@ -56,6 +57,8 @@ const isAbandoned = async (
   runResources: readonly RunResource[],
   startMs: number,
 ): Promise<boolean> => {
+  if (runResources.some(({ labels, isRunning }) => labels[labelKeys.attached] && isRunning))
+    return false
   const agents = runResources.filter(({ labels }) => labels[labelKeys.agent])
   const isCluster = agents.length > 0 || runResources.some(({ isNetwork }) => isNetwork)
   // Assume that the run is alive: every Swarm manager lists an overlay network, even if the agents are on other hosts.

@@ -219,7 +219,8 @@ const listContainers = async (engine: Engine): Promise<readonly RemovableResourc
       if (await isPodman(engine)) await succeeds(container.stop({ t: 0 }))
       await callEngine(what, () => container.remove({ force: true, v: true }), goneAlready)
     }
-    const resource = { id: Id, name, labels: Labels, createdMs: Created * 1000, remove }
+    const isRunning = State === 'running'
+    const resource = { id: Id, name, labels: Labels, createdMs: Created * 1000, isRunning, remove }
     const image = Labels[labelKeys.disks]
     // Trust the `disks` label only together with a scope label. Older versions of schism let the tested image set it.
     if (!image || !(labelKeys.scope in Labels)) return resource

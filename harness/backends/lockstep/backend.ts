@@ -2,16 +2,18 @@
 import { backendTraits } from '../../../results/backends.ts'
 import { EnvironmentError } from '../../base/errors.ts'
 import { cleanTempFolders } from '../../base/temp-folder.ts'
-import { type Backend, MINUTE_MS } from '../backend.ts'
+import { type Backend, MINUTE_MS, type ProbeRequest } from '../backend.ts'
 import type { Environment } from '../cluster.ts'
 import { listLockstepAbilities, whyLockstepUnsupported } from './support.ts'
 
-const probe: Backend['probe'] = async ({ hasServers }) => {
-  const { whyNoLockstep, whyNoLockstepServers } = await import('./environment.ts')
-  const why = await (hasServers ? whyNoLockstepServers : whyNoLockstep)()
-  return why === undefined
+const findPlacement = async (request: ProbeRequest) =>
+  (await import('./placement.ts')).findPlacement(request)
+
+const probe: Backend['probe'] = async (request) => {
+  const { obstacle } = await findPlacement(request)
+  return obstacle === undefined
     ? []
-    : [{ name: 'lockstep', state: 'missing', says: `virtual time ${why}` }]
+    : [{ name: 'lockstep', state: 'missing', says: `virtual time ${obstacle}` }]
 }
 
 /** Names another backend if a cluster turns out to need something that the supervisor lacks. */
@@ -36,7 +38,8 @@ export const lockstepBackend: Backend = {
   listAbilities: listLockstepAbilities,
   refuse: whyLockstepUnsupported,
   probe,
-  examine: async () => [await (await import('./environment.ts')).checkLockstep()],
+  examine: async (building) => [await (await import('./placement.ts')).checkLockstep(building)],
+  findRemoteHost: async (request) => (await findPlacement(request)).remote,
   open: async (run, { source, program }, { controls, memory, advise }) => {
     const [missing] = await probe({ hasServers: program === undefined })
     if (missing !== undefined) throw new EnvironmentError(`${missing.says}${advise()}`)
@@ -51,18 +54,18 @@ export const lockstepBackend: Backend = {
       advise,
     )
   },
-  openShell: async (stopped, { folder, command, printLine, signal }) => {
+  openShell: async (stopped, { folder, command, signal }) => {
     const { createStopFolder, runShell } = await import('./stop-folder.ts')
     await createStopFolder(folder, stopped)
-    if (command === undefined)
-      printLine(
-        'All nodes are stopped. Try "cat processes", "ls logs NODE/files" or "gdb -x NODE/gdb". ' +
-          '"exit" ends the run, and "echo 8s > next; exit" goes to another instant.',
-      )
     return runShell(command, folder, signal)
   },
   clean: async ({ all, kept }) => ({
     folders: await cleanTempFolders(all),
-    cacheEntries: kept ? (await import('./servers/cache.ts')).cleanCache() : [],
+    ...(kept && {
+      cacheEntries: [
+        ...(await import('./servers/cache.ts')).cleanCache(),
+        ...(await (await import('./in-engine/host.ts')).removeCacheVolumes()),
+      ],
+    }),
   }),
 }

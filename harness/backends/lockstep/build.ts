@@ -16,9 +16,12 @@ const builds = new Map<string, Promise<string>>()
 /**
  * Returns the path of the supervisor, and builds it if the cache lacks it. That takes a few seconds.
  * @param flags more flags for the compiler, such as sanitizers
- * @throws EnvironmentError if there is neither a C compiler nor Docker, or the build fails
+ * @throws EnvironmentError if there is no C compiler, or the build fails
  */
 export const ensureSupervisor = (flags: readonly string[] = []): Promise<string> => {
+  // schism's images bring a supervisor, and no compiler.
+  const { SCHISM_SUPERVISOR: built } = process.env
+  if (built && flags.length === 0) return Promise.resolve(join(built, 'supervisor'))
   const key = flags.join(' ')
   // A long-lived process, such as a worker, must survive the removal of the cache.
   const found =
@@ -51,14 +54,10 @@ const findOrBuild = async (flags: readonly string[]): Promise<string> => {
   return join(folder, 'supervisor')
 }
 
-const compile = async (output: string, flags: readonly string[]): Promise<unknown> => {
-  if (process.env.CC || findOnPath('cc') !== undefined)
-    return promisify(execFile)('/bin/sh', [join(SOURCES, 'build.sh'), output, ...flags])
-  // Few hosts need the code for images.
-  const { buildInContainer } = await import('./build-in-container.ts')
-  // The first build takes a minute, and happens before a run has its own reporter.
-  const progress = (line: string) => process.stderr.write(`${line}\n`)
-  return buildInContainer({ sources: SOURCES, files: listSources(), output, flags, progress })
+const compile = async (output: string, flags: readonly string[]): Promise<void> => {
+  if (!process.env.CC && findOnPath('cc') === undefined)
+    throw new Error('there is no C compiler; install gcc, or set CC')
+  await promisify(execFile)('/bin/sh', [join(SOURCES, 'build.sh'), output, ...flags])
 }
 
 /** Several processes may build at once. Each uses its own folder, and the first to finish wins. */

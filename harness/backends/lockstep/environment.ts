@@ -3,13 +3,7 @@ import { dirname } from 'node:path'
 import { seconds } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import { whyNotLinuxOnX64 } from '../../base/platform.ts'
-import type {
-  ClusterRequest,
-  ConnectionMonitor,
-  Environment,
-  RunningCluster,
-  SupportCheck,
-} from '../cluster.ts'
+import type { ClusterRequest, ConnectionMonitor, Environment, RunningCluster } from '../cluster.ts'
 import type { RunControls } from '../controls.ts'
 import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
 import { ensureSupervisor } from './build.ts'
@@ -183,15 +177,4 @@ const runTrial = async (place: 'sandbox' | 'jail'): Promise<undefined> => {
   // The sandbox is empty. So a process tree that gets as far as `execve` exits with the code of a missing command.
   const code = await clock.run(exit).finally(() => supervisor.close())
   if (code !== 127) throw new Error(errors.trim() || 'a process tree cannot be traced')
-}
-
-/** The line of `schism doctor`. */
-export const checkLockstep = async (): Promise<SupportCheck> => {
-  const why = await whyNoLockstep()
-  const limited = (says: string): SupportCheck => ({ name: 'lockstep', state: 'limited', says })
-  if (why !== undefined) return limited(`${why}; programs run in real time`)
-  const whyNoServers = await whyNoLockstepServers()
-  return whyNoServers === undefined
-    ? { name: 'lockstep', state: 'ok', says: 'programs and real systems run on virtual time' }
-    : limited(`runs programs on virtual time, but ${whyNoServers}; those run only in containers`)
 }

@@ -12,6 +12,7 @@ import { COVERAGE_SCRIPT, COVERAGE_SCRIPT_PATH, withCoverageScript } from './cod
 import type { LockstepDisks } from './disks.ts'
 import { type Lockstep, type LockstepRun, lockstepEnvironment } from './environment.ts'
 import { createSupervisedFaults } from './faults.ts'
+import { isInJobContainer } from './in-engine/controller.ts'
 import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'
 
 /**
@@ -87,6 +88,9 @@ class LockstepHost implements ProgramHost {
   readonly facts: ProgramHost['facts']
   readonly sandboxHint =
     'on virtual time, a program has no network, a private /tmp, few environment variables and no relative paths out of its project; ' +
+    (isInJobContainer()
+      ? "here it runs in the container engine, with Debian's runtime and a copy of its project; "
+      : '') +
     'if it needs more, use --backend programs'
 
   constructor(

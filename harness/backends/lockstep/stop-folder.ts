@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { files } from '../../../results/store.ts'
 import { maskSecrets } from '../../base/secrets.ts'
 import type { StoppedRun } from '../controls.ts'
+import { connectToController, isInJobContainer } from './in-engine/controller.ts'
 
 /** Creates the folder with the logs, a list of the processes, and each node's files and gdb script. */
 export const createStopFolder = async (
@@ -38,6 +39,7 @@ export const runShell = async (
   cwd: string,
   signal: AbortSignal,
 ): Promise<number> => {
+  if (isInJobContainer()) return connectToController().call('runShell', { command, cwd }, signal)
   const options = { cwd, env: { ...process.env, SCHISM_CWD: process.cwd() } }
   const shell =
     command === undefined

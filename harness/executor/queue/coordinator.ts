@@ -22,7 +22,8 @@ import {
   type Job,
   type RunResult,
 } from '../executor.ts'
-import { unpackJobResult, writeFiles } from './delivery.ts'
+import { writeFiles } from '../run-files.ts'
+import { unpackJobResult } from './delivery.ts'
 import { BadEntry, reportOnce } from './entries.ts'
 import type { RunInputs } from './inputs.ts'
 import { describeJob, explainFailure, findStoredJob, signJob } from './jobs.ts'

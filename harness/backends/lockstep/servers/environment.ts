@@ -14,11 +14,12 @@ import type { Scheduler } from '../../shared/simulated/scheduler.ts'
 import { readVersions } from '../../shared/versions.ts'
 import { COVERAGE_SCRIPT, COVERAGE_SCRIPT_PATH, withCoverageScript } from '../code/node-coverage.ts'
 import { type LockstepRun, lockstepEnvironment } from '../environment.ts'
+import { isInJobContainer } from '../in-engine/controller.ts'
 import { planProgramSandbox } from '../program-sandbox.ts'
 import { whySettingsUnsupported } from '../support.ts'
 import { type ClusterPlan, createServerCluster } from './cluster.ts'
 import { bundleSystem } from './guest-bundle.ts'
-import { ensureImageFiles, prepareImagesOnce } from './image-files.ts'
+import { ensureImageFiles } from './image-files.ts'
 import { addressOf, type JailPlan } from './jail.ts'
 import { RUN_START_DATE } from './log.ts'
 
@@ -29,7 +30,7 @@ export const lockstepServerEnvironment = async (
   run: LockstepRun,
 ): Promise<Environment> => {
   const { seed } = run
-  await describeEngine(openEngine())
+  if (!isInJobContainer()) await describeEngine(openEngine())
   let plan: ClusterPlan
   const hasRights = (node: string): boolean =>
     plan.jails.some(({ peer, spec }) => peer.name === node && spec.settings?.capabilities?.length)
@@ -95,8 +96,7 @@ const addCoverageScript = ({ spec, files, ...plan }: JailPlan): JailPlan => {
 const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> => {
   const { system, options } = withSdkOutput(request)
   const members = [...system.members(request.nodes), ...(system.helpers ?? [])]
-  const engine = openEngine()
-  const images = await prepareImagesOnce(engine, request, members)
+  const images = await ensureImageFiles(request, members)
   const versionOf = readVersions(system, members, request.version)
   const peers = members.map((member, index) => ({
     ...member,
@@ -104,7 +104,7 @@ const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> 
     version: versionOf(member.name),
   }))
   const jails: JailPlan[] = []
-  for (const peer of peers) {
+  for (const [index, peer] of peers.entries()) {
     const spec = system.spec(peer, peers, options)
     // Options can change a node's settings after the backend has accepted the run.
     const refusal = whySettingsUnsupported(peer.name, spec.settings)
@@ -112,8 +112,7 @@ const planJails = async (request: ClusterRequest): Promise<readonly JailPlan[]> 
     const files = Object.entries(spec.files ?? {}).map(
       async ([path, text]) => [path, typeof text === 'string' ? text : await text()] as const,
     )
-    const image = await ensureImageFiles(engine, images.of(peer), request)
-    jails.push({ peer, spec, image, files: await Promise.all(files) })
+    jails.push({ peer, spec, image: images[index]!, files: await Promise.all(files) })
   }
   return jails
 }

@@ -2,11 +2,13 @@
 
 import {
   chmodSync,
+  createReadStream,
   linkSync,
   lstatSync,
   lutimesSync,
   mkdirSync,
   realpathSync,
+  rmSync,
   writeFileSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -16,74 +18,64 @@ import { extract, type Header } from 'tar-stream'
 import { isInside, linkFolder } from '../../../../results/platform.ts'
 import { computeDigest } from '../../../base/digest.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
+import type { Member } from '../../../plugin/members.ts'
 import type { System } from '../../../plugin/system.ts'
-import type { PreparedImage } from '../../shared/engine/build.ts'
-import { callEngine, type Engine } from '../../shared/engine/engine.ts'
-import { prepareImages, type RunImages } from '../../shared/engine/images.ts'
-import { withScratchContainer } from '../../shared/engine/scratch-container.ts'
+import type { ClusterRequest } from '../../cluster.ts'
+import { chooseImageSources } from '../../shared/engine/processor.ts'
+import { connectToController, isInJobContainer } from '../in-engine/controller.ts'
 import { ensureCacheEntry, pinCacheEntry, type WaitOptions } from './cache.ts'
+import { type InspectedImage, prepareInEngine, readFromEngine } from './image-source.ts'
 
-export interface ImageFiles extends PreparedImage {
+export interface ImageFiles extends Omit<InspectedImage, 'layers'> {
   readonly folder: string
-  readonly settings: {
-    readonly Env?: readonly string[]
-    readonly Entrypoint?: readonly string[]
-    readonly Cmd?: readonly string[]
-    readonly User?: string
-    readonly WorkingDir?: string
-    readonly Volumes?: object
-    readonly Healthcheck?: { readonly Test?: readonly string[] }
-  }
 }
 
 /** All files get this time, so that two builds of an image look the same; s. */
 const FILE_TIME = 1_700_000_000
 
-const preparedImages = new WeakMap<System, Map<string, RunImages>>()
+const processor = process.arch === 'x64' ? 'amd64' : process.arch
 
-/** Caches `prepareImages`, so that all runs of one command test the same images, even if their sources change meanwhile. */
-export const prepareImagesOnce: typeof prepareImages = async (engine, request, members) => {
-  const { system, version, image, needs } = request
-  const known = preparedImages.get(system) ?? new Map<string, RunImages>()
-  preparedImages.set(system, known)
-  const key = JSON.stringify([members, version, image, needs])
-  if (!known.has(key)) known.set(key, await prepareImages(engine, request, members))
-  return known.get(key)!
-}
+/** All runs of one command test the same images, even if their sources change meanwhile. */
+const preparedImages = new WeakMap<System, Map<string, InspectedImage>>()
 
-/** Reads an image's layers, and the settings that affect its containers. Empty ones are dropped, because engines write them differently. */
-const inspectImage = async (engine: Engine, { id, name }: PreparedImage) => {
-  const { Config, RootFS } = await callEngine(`inspect ${name}`, () =>
-    engine.getImage(id).inspect(),
-  )
-  const names = ['Env', 'Entrypoint', 'Cmd', 'User', 'WorkingDir', 'Volumes', 'Healthcheck']
-  const settings = Object.fromEntries(names.map((one) => [one, Object(Config)[one] || undefined]))
-  return { layers: RootFS?.Layers ?? id, settings }
-}
-
-/** Each run asks again, and an image never changes. */
-const inspected = new Map<string, Awaited<ReturnType<typeof inspectImage>>>()
-
-/** @throws EnvironmentError */
+/** Builds or pulls the image of each member, and copies its files. @throws EnvironmentError */
 export const ensureImageFiles = async (
-  engine: Engine,
-  image: PreparedImage,
-  waiting: WaitOptions,
-): Promise<ImageFiles> => {
-  if (!inspected.has(image.id)) inspected.set(image.id, await inspectImage(engine, image))
-  const { layers, settings } = inspected.get(image.id)!
+  request: ClusterRequest,
+  members: readonly Member[],
+): Promise<readonly ImageFiles[]> => {
+  const { system, systemName: label, signal } = request
+  const known = preparedImages.get(system) ?? new Map<string, InspectedImage>()
+  preparedImages.set(system, known)
+  const all: ImageFiles[] = []
+  for (const source of chooseImageSources(request, members, processor).ofMembers) {
+    const key = JSON.stringify(source)
+    const wanted = { label, source, processor }
+    const image =
+      known.get(key) ??
+      (await (isInJobContainer()
+        ? connectToController().call('prepareImage', wanted, signal)
+        : prepareInEngine(wanted, request)))
+    known.set(key, image)
+    all.push(await ensureCopy(image, request))
+  }
+  return all
+}
+
+const ensureCopy = async (inspected: InspectedImage, waiting: WaitOptions): Promise<ImageFiles> => {
+  const { layers, ...image } = inspected
   // The images of two systems often differ only in a label, and then share one copy.
   const name = `files-${computeDigest(JSON.stringify(layers))}`
   pinCacheEntry(name)
   const entry = await ensureCacheEntry(name, waiting, async (into, signal) => {
     waiting.progress(`image ${image.name}: copying its files`)
     chmodSync(into, 0o700)
-    const options = { Image: image.id, Cmd: ['true'] }
-    await withScratchContainer(engine, `copy the files of ${image.name}`, options, async (source) =>
-      unpack(await source.export(), join(realpathSync(into), 'root'), signal),
-    )
+    const save = (tar: NodeJS.ReadableStream) =>
+      unpack(tar, join(realpathSync(into), 'root'), signal)
+    if (!isInJobContainer()) return readFromEngine(image, save)
+    const file = await connectToController().call('copyImage', image.id, signal)
+    await save(createReadStream(file)).finally(() => rmSync(file))
   })
-  return { ...image, folder: join(entry, 'root'), settings }
+  return { ...image, folder: join(entry, 'root') }
 }
 
 /** All files belong to the current user, who may read and change them. Devices and set-user-ID bits are dropped. */

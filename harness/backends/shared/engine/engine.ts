@@ -14,6 +14,7 @@ export interface EngineInfo {
   readonly kernel: string
   /** The CPU architecture, by Docker's name for it: `amd64` or `arm64`. */
   readonly processor: string
+  readonly processors: number
   readonly system: string
   readonly storage: string
   readonly cgroup: string
@@ -101,6 +102,7 @@ const askAboutEngine = async (engine: Engine): Promise<EngineInfo> => {
     api: version.ApiVersion,
     kernel: String(info.KernelVersion),
     processor: version.Arch,
+    processors: Number(info.NCPU) || 1,
     system: String(info.OperatingSystem),
     storage: String(info.Driver),
     cgroup: `v${String(info.CgroupVersion ?? '1')}`,

@@ -56,17 +56,9 @@ export const prepareImages = async (
   const known = new Map<string, Promise<PreparedImage>>()
   const prepare = (image: ImageSource): Promise<PreparedImage> => {
     const key = JSON.stringify(image)
-    const found = known.get(key) ?? prepareNew(image)
+    const found = known.get(key) ?? prepareImage(engine, systemName, image, request)
     known.set(key, found)
     return found
-  }
-  const prepareNew = (image: ImageSource): Promise<PreparedImage> => {
-    if ('reference' in image) return ensurePulled(engine, image.reference, request)
-    if ('packages' in image) return ensureDebianImage(engine, systemName, image, request)
-    if ('modules' in image) return ensureWithModules(engine, systemName, image, request)
-    if ('conda' in image || 'npm' in image)
-      return ensureDownloaded(engine, systemName, image, request)
-    return buildFromFolder(engine, systemName, image.build, request)
   }
   // Build the agent first, so that the parallel builds below find the base image ready.
   const agent = await ensureDebianImage(engine, 'agent', { packages: agentPackages }, request)
@@ -83,6 +75,20 @@ export const prepareImages = async (
   }
 }
 
+/** Builds or pulls one image if it is missing. @param label a word for the name of a built image */
+export const prepareImage = (
+  engine: Engine,
+  label: string,
+  image: ImageSource,
+  request: BuildRequest,
+): Promise<PreparedImage> => {
+  if ('reference' in image) return ensurePulled(engine, image.reference, request)
+  if ('packages' in image) return ensureDebianImage(engine, label, image, request)
+  if ('modules' in image) return ensureWithModules(engine, label, image, request)
+  if ('conda' in image || 'npm' in image) return ensureDownloaded(engine, label, image, request)
+  return buildFromFolder(engine, label, image.build, request)
+}
+
 /** The agent's image if it is already built. */
 export const findAgentImage = async (engine: Engine, baseId: string): Promise<string | undefined> =>
   findImageId(
@@ -93,7 +99,7 @@ export const findAgentImage = async (engine: Engine, baseId: string): Promise<st
 const ensurePulled = async (
   engine: Engine,
   name: string,
-  { progress, signal }: ClusterRequest,
+  { progress, signal }: BuildRequest,
 ): Promise<PreparedImage> => {
   const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }
@@ -105,7 +111,7 @@ const ensurePulled = async (
 }
 
 type DebianImage = Extract<Image, { readonly packages: unknown }>
-type BuildRequest = Pick<ClusterRequest, 'progress' | 'signal'>
+export type BuildRequest = Pick<ClusterRequest, 'progress' | 'signal'>
 
 export const ensureDebianImage = async (
   engine: Engine,
@@ -168,7 +174,7 @@ const ensureDownloaded = async (
   engine: Engine,
   label: string,
   image: Extract<Image, { readonly conda: unknown } | { readonly npm: unknown }>,
-  request: ClusterRequest,
+  request: BuildRequest,
 ): Promise<PreparedImage> => {
   const { progress, signal } = request
   const baseId = await ensureBaseImage(engine, defaultRelease, progress, signal)
@@ -194,7 +200,7 @@ const ensureWithModules = async (
   engine: Engine,
   label: string,
   { modules = { versions: {} }, ...image }: Extract<Image, { readonly conda: unknown }>,
-  request: ClusterRequest,
+  request: BuildRequest,
 ): Promise<PreparedImage> => {
   const { progress, signal } = request
   const base = await ensureDownloaded(engine, 'node', image, request)
@@ -242,7 +248,7 @@ const buildFromFolder = (
   engine: Engine,
   label: string,
   build: ImageBuild,
-  { progress, signal }: ClusterRequest,
+  { progress, signal }: BuildRequest,
 ): Promise<PreparedImage> => {
   const { folder, dockerfile, args, target, text } = build
   const name = computeImageTag(

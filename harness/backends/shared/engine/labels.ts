@@ -15,6 +15,8 @@ export const labelKeys = {
   job: 'schism.job',
   /** Marks the agent of a run. */
   agent: 'schism.agent',
+  /** Marks a container that ends by itself when its controller's connection closes. */
+  attached: 'schism.attached',
   /** The member that a container or volume belongs to. */
   member: 'schism.member',
   /** Marks nodes that have their own file systems, and their agent. The value names the image that clean-up uses to thaw them. */
@@ -25,6 +27,8 @@ export const labelKeys = {
   image: 'schism.image',
   /** On an image: the id of its base image. */
   base: 'schism.base',
+  /** On an image whose name stays the same: a digest of all that it was built from. */
+  inputs: 'schism.inputs',
   /** On an image: the folder that it was built from. The `host` label says on which machine. */
   folder: 'schism.folder',
 } as const
@@ -41,9 +45,10 @@ export const createRunLabels = (runId: string): Labels => {
     [labelKeys.controller]: `${pid}:${start}`,
     [labelKeys.scope]: scope!,
     [labelKeys.job]: process.env.SCHISM_JOB ?? '',
-    // Containers inherit their image's labels. Clear these two, or a tested image could get itself run as a privileged helper.
+    // Containers inherit their image's labels. Clear these, or a tested image could get itself run as a privileged helper, or kept.
     [labelKeys.agent]: '',
     [labelKeys.disks]: '',
+    [labelKeys.attached]: '',
   }
 }
 

@@ -1,0 +1,118 @@
+/** Finds out what a `--program` or a client program needs in a job container, and refuses one that cannot run there. */
+import { closeSync, openSync, readSync } from 'node:fs'
+import { basename, extname } from 'node:path'
+import { splitCommand } from '../../../../results/command-line.ts'
+import { isFile } from '../../../base/platform.ts'
+import type { Target } from '../../backend.ts'
+
+/** Maps the commands of runtimes to their Debian packages. Every job container has Node and the shells. */
+const RUNTIME_PACKAGES: ReadonlyMap<string, readonly string[]> = new Map(
+  Object.entries({
+    node: [],
+    sh: [],
+    bash: [],
+    python: ['python3', 'python-is-python3'],
+    python3: ['python3', 'python-is-python3'],
+    ruby: ['ruby'],
+    java: ['default-jre-headless'],
+    perl: ['perl'],
+    php: ['php-cli'],
+    lua: ['lua5.4'],
+    escript: ['erlang-base'],
+    elixir: ['elixir'],
+  }),
+)
+
+const RUNTIMES_BY_ENDING: Readonly<Record<string, string>> = { '.py': 'python3', '.rb': 'ruby' }
+
+/** The numbers by which an ELF header names the processors. */
+const ELF_MACHINES: Readonly<Record<number, string>> = { 62: 'amd64', 183: 'arm64' }
+const MACH_O_MAGICS = ['cffaedfe', 'cefaedfe', 'cafebabe']
+/** Enough for a wrapper script. */
+const HEAD_BYTES = 4096
+
+/** The words of the user's own command that runs under the supervisor; empty if there is none. */
+export const listCommandWords = ({ spec: { userSystem }, source }: Target): readonly string[] => {
+  const isProgram = typeof userSystem === 'object' && 'program' in userSystem
+  const command = isProgram ? userSystem.program : source?.protocol === 'stdio' && source.command
+  if (!command) return []
+  return isFile(command) ? [command] : splitCommand(command)
+}
+
+const readHead = (file: string): Buffer => {
+  const head = Buffer.alloc(HEAD_BYTES)
+  const fd = openSync(file, 'r')
+  try {
+    return head.subarray(0, readSync(fd, head))
+  } finally {
+    closeSync(fd)
+  }
+}
+
+/** Names the platform that a program was built for; undefined for any other file. */
+const findPlatform = (file: string): string | undefined => {
+  const head = readHead(file)
+  if (head.length < 20) return undefined
+  if (head.toString('latin1', 0, 4) === '\x7fELF')
+    return `Linux on ${ELF_MACHINES[head.readUInt16LE(18)] ?? 'another processor'}`
+  // Java's class files begin like Apple's universal binaries.
+  if (MACH_O_MAGICS.includes(head.toString('hex', 0, 4)) && extname(file) !== '.class')
+    return 'macOS'
+  return head.toString('latin1', 0, 2) === 'MZ' ? 'Windows' : undefined
+}
+
+/** The words by which a script may start a runtime: those of its first line, or all those of a shell script. */
+const listScriptWords = (file: string): readonly string[] => {
+  const text = readHead(file).toString()
+  const [first = ''] = text.startsWith('#!') ? text.split('\n') : []
+  const isShell = extname(file) === '.sh' || /\b(ba)?sh\b/.test(first)
+  return [
+    RUNTIMES_BY_ENDING[extname(file)] ?? '',
+    ...((isShell ? text : first).match(/\w+/g) ?? []),
+  ]
+}
+
+/** The Debian packages that a command needs. */
+export const listRuntimePackages = (words: readonly string[]): readonly string[] => {
+  const names = [...words, ...words.filter(isFile).flatMap(listScriptWords)]
+  return [...new Set(names.flatMap((name) => RUNTIME_PACKAGES.get(name) ?? []))].toSorted()
+}
+
+/** Skips `env` and its variables. */
+const findCommand = (words: readonly string[]): string | undefined =>
+  words.find((word) => word !== 'env' && !/^\w+=/.test(word))
+
+/** The interpreter that a script's first line names. */
+const findInterpreter = (file: string): string | undefined => {
+  const line = /^#!(.*)/.exec(readHead(file).toString())?.[1] ?? ''
+  const words = line.split(/\s+/).map((word) => basename(word))
+  return findCommand(words.filter((word) => word !== '' && !word.startsWith('-')))
+}
+
+/**
+ * Says why a command cannot run in a job container, and what to do.
+ * @param processor the engine's, such as `arm64`
+ * @returns a sentence without its subject; undefined if the command can run
+ */
+export const whyCommandCannotRun = (
+  words: readonly string[],
+  processor: string,
+): string | undefined => {
+  const wanted = `Linux on ${processor}`
+  const refuse = (why: string): string => `runs in the container engine here, ${why}`
+  for (const file of words.filter(isFile)) {
+    const platform = findPlatform(file)
+    if (platform === undefined || platform === wanted) continue
+    // Many Maelstrom programs are called "node" themselves.
+    const isRuntime = RUNTIME_PACKAGES.has(basename(file)) && file !== words.at(-1)
+    const advice = isRuntime
+      ? `write "${basename(file)}" without its path`
+      : `build it for ${wanted}, as "GOOS=linux GOARCH=${processor} go build" does`
+    return refuse(`but ${file} was built for ${platform}: ${advice}`)
+  }
+  const first = findCommand(words)
+  const command = first !== undefined && isFile(first) ? findInterpreter(first) : first
+  if (command === undefined || RUNTIME_PACKAGES.has(command)) return undefined
+  const known = [...RUNTIME_PACKAGES.keys()].join(', ')
+  return refuse(`which has no ${command}: give a program for ${wanted}, or use one of ${known}`)
+}

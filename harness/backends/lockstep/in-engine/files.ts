@@ -1,0 +1,102 @@
+/** Collects local files and npm packages for a job container. Each keeps its path, so imports resolve there as they do here. */
+import {
+  existsSync,
+  lstatSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  type Stats,
+  statSync,
+} from 'node:fs'
+import { dirname, join, posix } from 'node:path'
+import { type ArchiveEntry, describeFile } from '../../shared/engine/archive.ts'
+
+/** Lists a folder and the folders above it, the nearest first. */
+export const listAncestors = (folder: string): readonly string[] =>
+  dirname(folder) === folder ? [folder] : [folder, ...listAncestors(dirname(folder))]
+
+/** Decides whether a file or folder below a root is left out. */
+export type IsSkipped = (path: string, found: Stats) => boolean
+
+/** Lists a file, or a folder with its contents. Only a link at the root is followed. */
+export const walkTree = function* (
+  path: string,
+  isSkipped: IsSkipped,
+  found = statSync(path, { throwIfNoEntry: false }),
+): Generator<readonly [path: string, found: Stats]> {
+  if (found === undefined) return
+  yield [path, found]
+  if (!found.isDirectory()) return
+  for (const name of readdirSync(path).toSorted()) {
+    const inner = join(path, name)
+    const stats = lstatSync(inner, { throwIfNoEntry: false })
+    if (stats !== undefined && !isSkipped(inner, stats)) yield* walkTree(inner, isSkipped, stats)
+  }
+}
+
+interface Manifest {
+  readonly dependencies?: object
+  readonly optionalDependencies?: object
+  readonly peerDependencies?: object
+  readonly peerDependenciesMeta?: Readonly<Record<string, { readonly optional?: boolean }>>
+  readonly os?: readonly string[]
+}
+
+const readManifest = (folder: string): Manifest =>
+  JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+
+/** Returns the folder from which Node would load a package. It may be a link. */
+export const findPackageFolder = (name: string, from: string): string | undefined =>
+  listAncestors(from)
+    .map((folder) => join(folder, 'node_modules', name))
+    .find((folder) => existsSync(join(folder, 'package.json')))
+
+/** An optional peer, such as vitest, belongs to the user's own tools. */
+const listDependencies = (manifest: Manifest): readonly string[] => [
+  ...Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }),
+  ...Object.keys(manifest.peerDependencies ?? {}).filter(
+    (name) => !manifest.peerDependenciesMeta?.[name]?.optional,
+  ),
+]
+
+export class FileSet {
+  readonly files = new Map<string, Stats>()
+  /** Maps the links of packages, as pnpm and workspaces make them, to their real folders. */
+  readonly links = new Map<string, string>()
+  private readonly packages = new Set<string>()
+
+  addTree(path: string, isSkipped: IsSkipped = () => false): void {
+    for (const [file, found] of walkTree(path, isSkipped)) this.files.set(file, found)
+  }
+
+  /** Adds an installed package with all its dependencies. Those that are missing, or not for Linux, are left out. */
+  addPackage(name: string, from: string): void {
+    const path = findPackageFolder(name, from)
+    if (path === undefined || name === 'schism') return
+    const folder = realpathSync(path)
+    if (lstatSync(path).isSymbolicLink()) this.links.set(path, folder)
+    if (this.packages.has(folder)) return
+    this.packages.add(folder)
+    const { os = [] } = readManifest(folder)
+    if (os.some((one) => !one.startsWith('!')) && !os.includes('linux')) return
+    this.addTree(folder, (inner) => /[\\/](node_modules|\.git)$/.test(inner))
+    this.addDependencies(folder)
+  }
+
+  addDependencies(folder: string): void {
+    for (const name of listDependencies(readManifest(folder))) this.addPackage(name, folder)
+  }
+
+  /** @param toName gives the path of a local file in the container */
+  async *listEntries(toName: (path: string) => string): AsyncGenerator<ArchiveEntry> {
+    for (const [path, found] of this.files) {
+      const entry = await describeFile(path, toName(path), found)
+      if (entry !== undefined) yield entry
+    }
+    for (const [path, folder] of this.links) {
+      const name = toName(path)
+      const linkname = posix.relative(posix.dirname(name), toName(folder))
+      yield { header: { name, type: 'symlink', linkname } }
+    }
+  }
+}

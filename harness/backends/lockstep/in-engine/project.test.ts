@@ -1,0 +1,85 @@
+import { mkdirSync, mkdtempSync, realpathSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { afterEach, expect, test, vi } from 'vitest'
+import { linkFolder, relativePath } from '../../../../results/platform.ts'
+import type { Target } from '../../backend.ts'
+import { collectProject, pickVariables } from './project.ts'
+
+afterEach(() => void vi.unstubAllEnvs())
+
+const createFiles = (files: Readonly<Record<string, string>>): string => {
+  const root = realpathSync(mkdtempSync(join(tmpdir(), 'project-')))
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, name)), { recursive: true })
+    writeFileSync(join(root, name), text)
+  }
+  return root
+}
+
+const program = { spec: { system: 'own', userSystem: 'own' } } as Target
+
+const listSent = async (root: string, words: readonly string[], target = program) => {
+  const { set } = await collectProject(target, words, root)
+  return [...set.files].flatMap(([path, found]) =>
+    found.isFile() ? [relativePath(root, path)] : [],
+  )
+}
+
+test('a project is sent with the packages that it imports, and without caches and results', async () => {
+  const root = createFiles({
+    'src/node.mjs': "import 'used'\nimport 'schism/test'",
+    'data.txt': '',
+    '.git/config': '',
+    'target/CACHEDIR.TAG': '',
+    'results/runs/a/run.json': '',
+    'results/runs/a/history.jsonl': '',
+    'node_modules/unused/package.json': '{}',
+    'node_modules/.pnpm/node_modules/used/package.json': '{ "dependencies": { "inner": "1" } }',
+    'node_modules/.pnpm/node_modules/used/index.js': '',
+    'node_modules/.pnpm/node_modules/inner/package.json': '{}',
+  })
+  linkFolder('.pnpm/node_modules/used', join(root, 'node_modules/used'))
+  expect((await listSent(root, ['node', 'src/node.mjs'])).toSorted()).toEqual([
+    'data.txt',
+    'node_modules/.pnpm/node_modules/inner/package.json',
+    'node_modules/.pnpm/node_modules/used/index.js',
+    'node_modules/.pnpm/node_modules/used/package.json',
+    'src/node.mjs',
+  ])
+  const { set } = await collectProject(program, ['src/node.mjs'], root)
+  expect([...set.links.keys()]).toEqual([join(root, 'node_modules/used')])
+})
+
+test('a named file is sent even from a folder of build results', async () => {
+  const root = createFiles({ 'target/CACHEDIR.TAG': '', 'target/node': '', 'target/other': '' })
+  expect(await listSent(root, ['target/node'])).toEqual(['target/node'])
+})
+
+test('of the home folder, only the named file and its imports are sent', async () => {
+  const root = createFiles({
+    'a.mjs': "import './b.mjs'",
+    'b.mjs': '',
+    '.ssh/key': '',
+    '.git/x': '',
+  })
+  for (const name of ['HOME', 'USERPROFILE']) vi.stubEnv(name, root)
+  expect((await listSent(root, ['a.mjs'])).toSorted()).toEqual(['a.mjs', 'b.mjs'])
+})
+
+test('a run of a built-in system sends no file', async () => {
+  const root = createFiles({ 'notes.txt': '' })
+  expect(await listSent(root, [], { spec: { system: 'etcd' } } as Target)).toEqual([])
+})
+
+test('only the variables that the project or the run mentions are sent', async () => {
+  const root = createFiles({ 'node.py': 'BUG PATH', 'compose.yaml': 'image: $TAG' })
+  const project = await collectProject(program, ['node.py'], root)
+  const shell = { BUG: '1', TAG: '2', TOKEN: '3', GOGC: '4', PATH: '/bin', AWS_SECRET: 'x' }
+  expect(Object.keys(pickVariables(project, '"{env:TOKEN}"', shell))).toEqual([
+    'BUG',
+    'TAG',
+    'TOKEN',
+    'GOGC',
+  ])
+})

@@ -1,0 +1,156 @@
+/** Chooses the user's files and environment variables for a job container. A run of a built-in system sends none of the files. */
+import { existsSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { basename, dirname, join, resolve } from 'node:path'
+import { isInside } from '../../../../results/platform.ts'
+import { isSchismOutput } from '../../../../results/store.ts'
+import { bundle } from '../../../base/bundle.ts'
+import { collectErrorMessages } from '../../../base/errors.ts'
+import { isFile } from '../../../base/platform.ts'
+import { succeeds } from '../../../base/promises.ts'
+import type { Target } from '../../backend.ts'
+import { listPlaceholderSpecs } from '../../shared/placeholder-specs.ts'
+import { FileSet, type IsSkipped, listAncestors, walkTree } from './files.ts'
+
+/** A larger project is not sent as a whole. */
+const MAX_PROJECT = { bytes: 256 * 2 ** 20, files: 30_000 }
+/** A larger file is sent only if the run names it. */
+const MAX_FILE_BYTES = 32 * 2 ** 20
+/** A larger file is not searched for the names of variables, unless the run names it. */
+const MAX_SEARCHED_BYTES = 2 ** 20
+
+const JAVASCRIPT = /\.[cm]?[jt]sx?$/
+/** Files that decide how those below them are loaded. */
+const SETTINGS_FILES = ['package.json', 'tsconfig.json']
+/** The outermost folder with one of these is the project that a program sees. */
+const PROJECT_MARKS = ['.git', 'node_modules']
+/** Files that mark a folder of build results, or of packages for this host. */
+const CACHE_MARKS = ['CACHEDIR.TAG', 'pyvenv.cfg']
+
+const isSkipped: IsSkipped = (path, found) => {
+  if (PROJECT_MARKS.includes(basename(path))) return true
+  if (!found.isDirectory()) return found.size > MAX_FILE_BYTES
+  return isSchismOutput(path) || CACHE_MARKS.some((name) => existsSync(join(path, name)))
+}
+
+/** Lists a folder that may be a project. Returns undefined for the home folder, and for one that is too large or unreadable. */
+const listProject = (folder: string): ReadonlyMap<string, Stats> | undefined => {
+  if (folder === homedir() || isInside(folder, homedir())) return undefined
+  const files = new Map<string, Stats>()
+  let bytes = 0
+  const problems = collectErrorMessages(() => {
+    for (const [path, found] of walkTree(folder, isSkipped)) {
+      files.set(path, found)
+      bytes += found.size
+      if (bytes > MAX_PROJECT.bytes || files.size > MAX_PROJECT.files) throw new Error('too large')
+    }
+  })
+  return problems.length === 0 ? files : undefined
+}
+
+/** Adds the widest folder around a file that can be sent: its repository, the working folder, or its own folder. */
+const addProject = (set: FileSet, folder: string, cwd: string): void => {
+  if (set.files.has(folder)) return
+  const repository = listAncestors(folder).find((one) => existsSync(join(one, '.git')))
+  for (const root of new Set([repository ?? [], isInside(cwd, folder) ? cwd : [], folder].flat())) {
+    const files = listProject(root)
+    for (const [path, found] of files ?? []) set.files.set(path, found)
+    // The file may be in a folder of build results, which the project leaves out.
+    if (files !== undefined) return
+  }
+}
+
+/** Adds what a JavaScript or TypeScript file imports. The runner reports a file that cannot be bundled. */
+const addImports = (set: FileSet, file: string): Promise<boolean> =>
+  succeeds(
+    bundle({
+      file,
+      onFile: (path) => set.addTree(path),
+      outside: async (name, from, find) => {
+        const packageName = /^(@[^/]+\/)?[^/]+/.exec(name)![0]
+        if (packageName === 'schism') return file
+        set.addPackage(packageName, dirname(from))
+        const found = await find(name, from)
+        // An alias from tsconfig.json leads to a file of the project, whose imports count too.
+        return found === undefined || found.includes('node_modules') ? file : undefined
+      },
+    }),
+  )
+
+/** The local files that the nodes mount or copy. The user's `spec` may throw with default options, which the run reports. */
+const listMountedFiles = ({ system, source }: Target): readonly string[] => {
+  const paths: string[] = []
+  if (source !== undefined)
+    collectErrorMessages(() => {
+      for (const { settings: { binds = [], copies = [] } = {} } of listPlaceholderSpecs(
+        system,
+      ).values())
+        paths.push(...[...binds, ...copies].map(({ from }) => from))
+    })
+  return paths
+}
+
+export interface Project {
+  readonly set: FileSet
+  /** Folders that the container needs, even if they are empty. */
+  readonly folders: readonly string[]
+  /** The files that the run names. */
+  readonly named: readonly string[]
+}
+
+/** @param words the names of the user's files and the words of the user's command; those that are no paths are ignored */
+export const collectProject = async (
+  target: Target,
+  words: readonly string[],
+  cwd: string,
+): Promise<Project> => {
+  const set = new FileSet()
+  const paths = words.map((word) => resolve(cwd, word)).filter((path) => existsSync(path))
+  const named = paths.filter(isFile)
+  const isOwn = target.spec.userSystem !== undefined
+  const folders = paths.map((path) => (isFile(path) ? dirname(path) : path))
+  // `python3 -m node` names no file.
+  if (isOwn && paths.length === 0) folders.push(cwd)
+  for (const folder of folders) addProject(set, folder, cwd)
+  for (const path of paths) if (isInside(cwd, path) || isFile(path)) set.addTree(path, isSkipped)
+  for (const path of isOwn ? listMountedFiles(target) : []) set.addTree(path)
+  for (const file of named.filter((path) => JAVASCRIPT.test(realpathSync(path))))
+    await addImports(set, file)
+  const around = [...new Set(folders.flatMap(listAncestors))]
+  const findAround = (names: readonly string[]): readonly string[] =>
+    around.flatMap((folder) => names.map((name) => join(folder, name))).filter(existsSync)
+  for (const file of findAround(SETTINGS_FILES)) set.addTree(file)
+  const marks = findAround(PROJECT_MARKS).filter((path) => statSync(path).isDirectory())
+  return { set, folders: [cwd, ...marks], named }
+}
+
+/** Variables that describe this host, and would be wrong in the container. */
+const HOST_VARIABLES =
+  /^(_|PATH|Path|HOME|SHELL|SHLVL|USER|(OLD)?PWD|TMPDIR|TE?MP|CC|NODE_(OPTIONS|PATH|EXTRA_CA_CERTS)|PYTHONHOME|JAVA_HOME|VIRTUAL_ENV|SCHISM_QUEUE_SECRET|(XDG|LD|DYLD|DOCKER|SSH|GEM|npm)_\w+)$/
+/** Variables that schism or a runtime reads, although the user's files need not mention them. */
+const ALWAYS_SENT =
+  /^((SCHISM|COMPOSE)_\w+|COLUMNS|NODE_ENV|PYTHONPATH|CLASSPATH|JAVA_TOOL_OPTIONS|RUBY(LIB|OPT)|GO(DEBUG|GC)|RUST_(LOG|BACKTRACE))$/
+
+/**
+ * Picks the variables whose names occur in the project or in the runs. The others may be secrets that the engine has no use for.
+ * @param runs their specifications, as JSON
+ */
+export const pickVariables = (
+  { set, named }: Project,
+  runs: string,
+  shell: NodeJS.ProcessEnv,
+): Record<string, string> => {
+  const names = Object.keys(shell).filter(
+    (name) => /^\w+$/.test(name) && !HOST_VARIABLES.test(name),
+  )
+  const pattern = new RegExp(`\\b(${names.join('|')})\\b`, 'g')
+  const mentioned = new Set<string>(runs.match(pattern))
+  for (const [path, found] of set.files)
+    if (found.isFile() && found.size <= MAX_SEARCHED_BYTES && !path.includes('node_modules'))
+      for (const name of readFileSync(path, 'latin1').match(pattern) ?? []) mentioned.add(name)
+  // A compiler joins strings without a separator.
+  const programs = named.map((path) => readFileSync(path))
+  const isNeeded = (name: string): boolean =>
+    ALWAYS_SENT.test(name) || mentioned.has(name) || programs.some((bytes) => bytes.includes(name))
+  return Object.fromEntries(names.filter(isNeeded).map((name) => [name, shell[name]!]))
+}

@@ -1,0 +1,135 @@
+/** What the controller does for the runners of a job container, because only it can reach the engine and the terminal. */
+import { randomUUID } from 'node:crypto'
+import type { Duplex } from 'node:stream'
+import type Docker from 'dockerode'
+import { toHostPath } from '../../../../results/platform.ts'
+import { EnvironmentError } from '../../../base/errors.ts'
+import { writeUnguarded } from '../../../base/output-guard.ts'
+import { callEngine, type Engine } from '../../shared/engine/engine.ts'
+import { joinFrames } from '../../shared/engine/frames.ts'
+import { withScratchContainer } from '../../shared/engine/scratch-container.ts'
+import { type ImageRequest, type InspectedImage, prepareInEngine } from '../servers/image-source.ts'
+import { type ControllerServices, containerPaths, type ShellCommand } from './protocol.ts'
+
+export interface ServiceContext {
+  readonly engine: Engine
+  findContainer(): Docker.Container
+  /** The user's working folder, as a path in the container. */
+  readonly cwd: string
+  progress(line: string): void
+}
+
+export const createServices = (context: ServiceContext): ControllerServices => {
+  // All runners test the same images, and wait for the same build.
+  const images = new Map<string, Promise<InspectedImage>>()
+  return {
+    prepareImage: (request, signal) => {
+      const key = JSON.stringify(request)
+      if (!images.has(key)) {
+        const image = prepareInEngine(withHostPaths(request), { ...context, signal })
+        images.set(key, image)
+        image.catch(() => images.delete(key))
+      }
+      return images.get(key)!
+    },
+    copyImage: (id, signal) => copyImage(context, id, signal),
+    runShell: (shell, signal) =>
+      callEngine('open a shell beside the nodes', () => runShell(context, shell, signal)),
+  }
+}
+
+const withHostPaths = ({ source, ...request }: ImageRequest): ImageRequest => {
+  if (!('build' in source)) return { ...request, source }
+  const { folder, dockerfile } = source.build
+  const build = { ...source.build, folder: toHostPath(folder), dockerfile: toHostPath(dockerfile) }
+  return { ...request, source: { build } }
+}
+
+/**
+ * Archives an image's files from inside a container of it, so that they never cross the link to the engine. Only schism's own
+ * busybox runs there.
+ */
+const copyImage = async (
+  { engine, findContainer }: ServiceContext,
+  id: string,
+  signal: AbortSignal,
+): Promise<string> => {
+  const what = `copy the files of image ${id}`
+  const { transfer } = containerPaths
+  const { Mounts } = await callEngine(what, () => findContainer().inspect())
+  const volume = Mounts.find(({ Destination }) => Destination === transfer)!.Name
+  const file = `${transfer}/${randomUUID()}.tar`
+  const skipped = `./dev|./proc|./sys|.${transfer}`
+  const script =
+    `for name in ./* ./.[!.]*; do case $name in ${skipped}) ;; *) set -- "$@" "$name" ;; esac; done; ` +
+    `exec "$0" tar -cf ${file} "$@"`
+  const busybox = `${transfer}/busybox`
+  const options = {
+    Image: id,
+    Entrypoint: [busybox, 'sh', '-c', script, busybox],
+    Cmd: [],
+    User: '0',
+    WorkingDir: '/',
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: {
+      Binds: [`${volume}:${transfer}:nocopy`],
+      CapDrop: ['ALL'],
+      CapAdd: ['DAC_OVERRIDE'],
+      SecurityOpt: ['label=disable'],
+    },
+  }
+  await withScratchContainer(engine, what, options, async (copier) => {
+    await copier.start()
+    if ((await copier.wait({ abortSignal: signal })).StatusCode === 0) return
+    const errors = joinFrames(await copier.logs({ stderr: true })).toString()
+    throw new EnvironmentError(`cannot ${what}: ${errors.split('\n')[0]}`)
+  })
+  return file
+}
+
+const runShell = async (
+  context: ServiceContext,
+  { command, cwd }: ShellCommand,
+  signal: AbortSignal,
+): Promise<number> => {
+  const isInteractive = command === undefined
+  const exec = await context.findContainer().exec({
+    Cmd: isInteractive ? ['bash', '-i'] : ['sh', '-c', command],
+    WorkingDir: cwd,
+    Env: [`SCHISM_CWD=${context.cwd}`, `TERM=${process.env.TERM ?? 'xterm'}`],
+    Tty: isInteractive,
+    AttachStdin: isInteractive,
+    AttachStdout: true,
+    AttachStderr: true,
+  })
+  const stream = await exec.start({ hijack: true, stdin: isInteractive, Tty: isInteractive })
+  // As on this host, the shell's output is not filtered.
+  const toWriter = (output: NodeJS.WriteStream) =>
+    ({ write: (bytes: Buffer) => writeUnguarded(output, bytes) }) as NodeJS.WritableStream
+  if (!isInteractive)
+    context.engine.modem.demuxStream(stream, toWriter(process.stdout), toWriter(process.stderr))
+  const detach = isInteractive ? attachTerminal(exec, stream) : undefined
+  const hangUp = (): void => void stream.destroy()
+  signal.addEventListener('abort', hangUp)
+  await new Promise((resolve) =>
+    stream.on('end', resolve).on('close', resolve).on('error', resolve),
+  )
+  signal.removeEventListener('abort', hangUp)
+  detach?.()
+  return (await exec.inspect()).ExitCode ?? 1
+}
+
+/** Connects the user's terminal to a shell. Returns the function that gives it back. */
+const attachTerminal = (exec: Docker.Exec, stream: Duplex): (() => void) => {
+  const { stdin, stdout } = process
+  // The shell may have ended meanwhile.
+  const resize = (): void => void exec.resize({ h: stdout.rows, w: stdout.columns }).catch(() => {})
+  resize()
+  stdout.on('resize', resize)
+  stream.on('data', (bytes: Buffer) => writeUnguarded(stdout, bytes))
+  stdin.setRawMode(true).pipe(stream)
+  return () => {
+    stdout.off('resize', resize)
+    stdin.unpipe(stream).setRawMode(false).pause()
+  }
+}

@@ -1,0 +1,84 @@
+/** A job container with the user's project, in which the executor forks its runners. */
+import { homedir } from 'node:os'
+import { basename, join, posix } from 'node:path'
+import chalk from 'chalk'
+import { toContainerPath } from '../../../../results/platform.ts'
+import { messageOf, UsageError } from '../../../base/errors.ts'
+import { installNpmPackages } from '../../../base/npm.ts'
+import { succeeds } from '../../../base/promises.ts'
+import type { RemoteWorkspace, WorkspaceRequest } from '../../backend.ts'
+import type { ArchiveEntry } from '../../shared/engine/archive.ts'
+import { describeEngine, type Engine } from '../../shared/engine/engine.ts'
+import { listCommandWords, listRuntimePackages, whyCommandCannotRun } from './commands.ts'
+import { type Rights, startJobContainer } from './container.ts'
+import { FileSet, listAncestors } from './files.ts'
+import { ensureJobImage } from './image.ts'
+import { collectProject, type Project, pickVariables } from './project.ts'
+import { type ControllerMethods, containerPaths, packMessage, unpackMessage } from './protocol.ts'
+import { createServices } from './services.ts'
+
+/** @throws UsageError if the user's command cannot run in the engine; EnvironmentError */
+export const openWorkspace = async (
+  engine: Engine,
+  rights: Rights,
+  request: WorkspaceRequest,
+): Promise<RemoteWorkspace> => {
+  const { target, isInspected, progress } = request
+  const words = listCommandWords(target)
+  const refusal = whyCommandCannotRun(words, (await describeEngine(engine)).processor)
+  if (refusal !== undefined) throw new UsageError(`virtual time ${refusal}${request.advise()}`)
+  const packages = [...listRuntimePackages(words), ...(isInspected ? ['gdb'] : [])]
+  const image = await ensureJobImage(engine, packages, request)
+  const project = await collectProject(target, [...request.files, ...words], request.cwd)
+  const drivers: string[] = []
+  for (const driver of target.system.drivers ?? [])
+    drivers.push(await installNpmPackages(driver.packages, request))
+
+  const cwd = toContainerPath(request.cwd)
+  const listeners = new Map<number, (message: never) => void>()
+  const methods: ControllerMethods = {
+    ...createServices({ engine, cwd, progress, findContainer: () => job.container }),
+    receive: (message) => listeners.get(message.runner)?.(unpackMessage(message)),
+  }
+  const files = listFiles(project, [request.store, homedir()], drivers)
+  const job = await startJobContainer(engine, { image, rights, files, methods })
+  const env = {
+    ...pickVariables(project, JSON.stringify(request.run), process.env),
+    HOME: toContainerPath(homedir()),
+    // A runner writes reports, but does not see the terminal.
+    FORCE_COLOR: String(chalk.level),
+  }
+  return {
+    hasEnded: job.hasEnded,
+    close: job.remove,
+    fork: (module, onMessage) => {
+      const runner = listeners.size
+      listeners.set(runner, onMessage)
+      const killed = new AbortController()
+      return {
+        ended: job.relay.call('fork', { runner, module, cwd, env }, killed.signal).catch(messageOf),
+        send: (message) => void succeeds(job.relay.call('send', packMessage(runner, message))),
+        kill: () => killed.abort(),
+      }
+    },
+  }
+}
+
+/** @param drivers folders of this host's cache, which go into the container's cache, because it cannot install packages */
+const listFiles = async function* (
+  { set, folders }: Project,
+  writableFolders: readonly string[],
+  drivers: readonly string[],
+): AsyncGenerator<ArchiveEntry> {
+  // The root keeps its owner. Its children may be folders of the image, such as /tmp, so everybody may write to them.
+  for (const folder of [...folders, ...writableFolders])
+    if (!set.files.has(folder) && listAncestors(folder).length > 1)
+      yield { header: { name: toContainerPath(folder), type: 'directory', mode: 0o777 } }
+  yield* set.listEntries((path) => toContainerPath(path))
+  for (const folder of drivers) {
+    const driver = new FileSet()
+    driver.addTree(folder)
+    const cached = posix.join(containerPaths.cache, 'schism/npm', basename(folder))
+    yield* driver.listEntries((path) => toContainerPath(join(cached, path.slice(folder.length))))
+  }
+}
