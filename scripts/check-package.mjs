@@ -1,4 +1,7 @@
-/** `npm run release:check`: builds and packs both packages, and checks them with publint and attw ("Are the types wrong?"). */
+/**
+ * `npm run release:check`: builds and packs both packages, and checks them with publint and attw ("Are the types wrong?"). It then
+ * builds the image `schism:VERSION`, and finds a bug with it. `--no-image` skips that, and NODE_IMAGE names another base image.
+ */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { build, installDocsTools, root, run } from './setup.mjs'
@@ -23,4 +26,15 @@ for (const source of ['.', './packages/check']) {
   const dual = Object.keys(exports).filter((entry) => exports[entry].require)
   tool(`attw ${tarball} --profile node16 --entrypoints ${dual.join(' ')}`)
   tool(`attw ${tarball} --profile esm-only --exclude-entrypoints ${dual.join(' ')}`)
+}
+
+if (!process.argv.includes('--no-image')) {
+  const { version } = JSON.parse(readFileSync(join(root, 'package.json')))
+  const image = `schism:${version}`
+  const base = process.env.NODE_IMAGE ? ['--build-arg', 'NODE_IMAGE'] : []
+  run('docker', ['build', '--network', 'host', ...base, '--tag', image, '.'])
+  // Docker's default profile forbids the supervisor's namespaces, so this also tries virtual time in the engine.
+  const socket = '/var/run/docker.sock:/var/run/docker.sock'
+  const replay = 'replay etcd-stale-read --backend lockstep --expect stale-read'.split(' ')
+  run('docker', ['run', '--rm', '--volume', socket, '--workdir', '/work', image, ...replay])
 }

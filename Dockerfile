@@ -1,0 +1,21 @@
+# schism with its supervisor, for teams without Node. docs/tutorials/install.md says how to run it.
+ARG NODE_IMAGE=node:20-bookworm-slim
+
+FROM ${NODE_IMAGE} AS build
+RUN apt-get update && apt-get install -y --no-install-recommends gcc libc6-dev
+WORKDIR /opt/schism
+COPY package.json package-lock.json ./
+RUN npm ci --ignore-scripts --no-audit --no-fund
+COPY . .
+# The image gets the files of the npm package, and the dependencies of the lock file.
+RUN npm pack --silent && mkdir /image && tar -xzf schism-*.tgz -C /image \
+  && npm prune --omit=dev --omit=peer --ignore-scripts --no-audit --no-fund && mv node_modules /image/package/ \
+  && mkdir /image/supervisor && sh harness/backends/lockstep/supervisor/build.sh /image/supervisor
+
+FROM ${NODE_IMAGE}
+COPY --from=build /image/package /opt/schism
+COPY --from=build /image/supervisor /opt/schism-supervisor
+RUN ln -s /opt/schism/bin/schism.mjs /usr/local/bin/schism
+ENV SCHISM_SUPERVISOR=/opt/schism-supervisor
+ENTRYPOINT ["schism"]
+CMD ["--help"]
