@@ -13,6 +13,8 @@ RUN npm pack --silent && mkdir /image && tar -xzf schism-*.tgz -C /image \
   && mkdir /image/supervisor && sh harness/backends/lockstep/supervisor/build.sh /image/supervisor
 
 FROM ${NODE_IMAGE}
+# "schism bisect" needs git.
+RUN apt-get update && apt-get install -y --no-install-recommends git && rm -rf /var/lib/apt/lists/*
 COPY --from=build /image/package /opt/schism
 COPY --from=build /image/supervisor /opt/schism-supervisor
 RUN ln -s /opt/schism/bin/schism.mjs /usr/local/bin/schism

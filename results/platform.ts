@@ -34,12 +34,6 @@ export const toContainerPath = (path: string, hasDrives = isWindows): string =>
         .replace(/^([a-z]):(?=\/)/i, (_, drive: string) => `/mnt/${drive.toLowerCase()}`)
     : path
 
-/** Undoes `toContainerPath`, but keeps the forward slashes, which Windows accepts too. */
-export const toHostPath = (path: string, hasDrives = isWindows): string =>
-  hasDrives
-    ? path.replace(/^\/mnt\/([a-z])(?=\/)/, (_, drive: string) => `${drive.toUpperCase()}:`)
-    : path
-
 /** Rewrites a path of Windows so that it names the same file in such a container. Any other text stays as it is. */
 export const toPortablePath = (path: string): string =>
   isWindows && /\\|^[a-z]:/i.test(path) ? `./${relativePath('.', path)}` : path

@@ -53,6 +53,8 @@ export interface Target {
   readonly catalog: Catalog
   /** Present if the nodes come from container images, or from a reference system. */
   readonly source?: SystemSource
+  /** The compose files and env files that describe the system. Some may not exist. */
+  readonly files?: readonly string[]
   /** Present for `--program`. Describes the program's nodes in one run. */
   readonly program?: (run: RunRecord) => ProgramRun
   /** Present for `--hosts`. */

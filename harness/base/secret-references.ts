@@ -73,9 +73,12 @@ export const explainVariable = (name: string): string =>
     ? `variable ${name} (for a password that was written in the command or the configuration)`
     : `variable ${name}`
 
+/** Another machine gets a variable such as PWD or PATH under this name, because it has a value of its own. */
+export const toForwardedName = (name: string): string => `SCHISM_FORWARDED_${name}`
+
 /** The value of a variable that a run needs. @throws UsageError if it is not set */
 export const requireVariable = (name: string): string => {
-  const value = getOwnValue(process.env, name)
+  const value = process.env[toForwardedName(name)] ?? getOwnValue(process.env, name)
   if (value !== undefined) return value
   throw new UsageError(
     `${explainVariable(name)} is not set: the run needs it, and schism does not store values that may be secret`,

@@ -79,7 +79,7 @@ test('on another machine, a replay searches near a finding instead of calling it
   expect(elsewhere.exitCode).toBe(1)
   writeScript(distinct)
   const fixed = await replay('4.4.0')
-  expect(fixed.stdout).toMatch(/none of 24 seeds shows the violation .* does not prove/)
+  expect(fixed.stdout).toMatch(/24 of 24 seeds are valid here, which does not prove/)
   expect(fixed.stdout).not.toContain('no longer reproduces')
 })
 

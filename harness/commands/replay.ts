@@ -9,7 +9,7 @@ import { files } from '../../results/store.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import type { Job, RunResult } from '../executor/executor.ts'
-import { withSeeds } from '../executor/reproduction.ts'
+import { reproduces, withSeeds } from '../executor/reproduction.ts'
 import { describeDivergence } from '../search/minimize/divergence.ts'
 import { compareTraces } from '../search/minimize/traces.ts'
 import {
@@ -68,9 +68,11 @@ const reviewExactReplays = (
     const difference = machine && own.run && describeOtherMachine(machine, own.run)
     if (!difference || !needsNearbySearch({ own, isShown })) return own
     printLine(`${difference}; trying other seeds`)
-    let tried = 1
-    const onResult = ({ verdict }: RunResult, seed: number): void =>
-      printLine(`run ${++tried} of ${SEEDS_ON_OTHER_MACHINE}, seed ${seed}: ${verdict.outcome}`)
+    const outcomes = [own.verdict.outcome]
+    const onResult = ({ verdict: { outcome } }: RunResult, seed: number): void =>
+      printLine(
+        `run ${outcomes.push(outcome)} of ${SEEDS_ON_OTHER_MACHINE}, seed ${seed}: ${outcome}`,
+      )
     const over = AbortSignal.any([signal, ...(budgetMs ? [AbortSignal.timeout(budgetMs)] : [])])
     const search = { run, own, isShown, executor, onResult, seeds: SEEDS_ON_OTHER_MACHINE }
     const seed = await findNearbySeed({ ...search, signal: over })
@@ -78,14 +80,15 @@ const reviewExactReplays = (
       seed === undefined
         ? own
         : await executor.run({ spec: { ...run, seed }, keep: 'always' }, signal)
+    const valid = outcomes.filter((one) => one === 'valid').length
     const isCut = over.aborted && !isShown(result)
     const outcome = isShown(result)
-      ? `seed ${run.seed} misses the violation here, but seed ${seed} shows it`
-      : `none of ${tried} seeds shows the violation (${anomaly}) here, which does not prove that it is fixed`
+      ? `seed ${run.seed} misses the violation here, but seed ${seed} shows ${reproduces(result.verdict, anomaly) ? 'it' : 'another one'}`
+      : `${valid} of ${outcomes.length} seeds are valid here, which does not prove that the violation (${anomaly}) is fixed`
     const message = 'the search for the violation did not finish'
     searched = {
       lines: [`${difference}: ${outcome}`],
-      json: { identical: 0, nearbySeeds: tried },
+      json: { identical: 0, nearbySeeds: outcomes.length },
       reasons: isCut ? [{ code: signal.aborted ? 'interrupted' : 'not-run', message }] : [],
     }
     return result

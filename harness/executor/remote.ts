@@ -40,7 +40,7 @@ export class RemoteWorkspaces {
     const key = JSON.stringify([spec, secrets, request.cwd, request.isInspected])
     const openNew = async (): Promise<RemoteWorkspace> => {
       const { listUserFiles } = await import('./queue/inputs.ts')
-      const target = await loadSystem(spec)
+      const target = await loadSystem(spec, request.cwd)
       const advise = () => adviseOtherBackend({ target }, run.backend)
       const store = resolve(request.store)
       return host.open({ ...request, store, run, target, advise, files: listUserFiles(spec) })

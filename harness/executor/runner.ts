@@ -18,7 +18,7 @@ import {
   type RunResult,
   type RunWatcher,
 } from './executor.ts'
-import { writeFiles } from './run-files.ts'
+import { requireOwnFolder, writeFiles } from './run-files.ts'
 import type { JobMessage, MessageFromRunner, MessageToRunner } from './runner-main.ts'
 
 /**
@@ -201,6 +201,7 @@ export class RunnerProcess {
     }
     if (message.isLast) this.noteCrash()
     try {
+      if (this.options.workspace) requireOwnFolder(message, store)
       writeFiles(message.files ?? {}, store)
       settle(message.result)
     } catch (error) {

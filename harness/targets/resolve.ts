@@ -41,13 +41,16 @@ export interface ResolvedSystem extends Target {
 }
 
 /** Loads a system, a user's plug-ins, and the built-in ones that they need. @throws UsageError */
-export const loadSystem = async (spec: SystemSpec): Promise<ResolvedSystem> => {
+export const loadSystem = async (
+  spec: SystemSpec,
+  folder = process.cwd(),
+): Promise<ResolvedSystem> => {
   const { system: name, userSystem: given = name, variables = {}, workloadFile, plugIns } = spec
   // Skip these kinds of plug-in: workloads import their own checkers, and `resolveSystem` loads the system or the client.
   const catalog = await loadCatalog(undefined, ['checkers', 'models', 'systems', 'protocols'])
   return resolveSystem(given, {
     catalog,
-    folder: process.cwd(),
+    folder,
     variables,
     workloadFiles: workloadFile === undefined ? [] : [workloadFile],
     plugIns,
@@ -144,8 +147,9 @@ const findComposeSystem = async (
   variables: SystemSpec['variables'],
 ): Promise<ResolvedSystem & Required<Pick<Target, 'source'>>> => {
   const { createComposeSystem } = await import('./compose-system.ts')
+  const { withFilesRead } = await import('./compose/environment.ts')
   const shell = { ...process.env, ...revealVariables(variables) }
-  const composed = createComposeSystem(given, catalog, shell)
+  const [composed, files] = withFilesRead(() => createComposeSystem(given, catalog, shell))
   const added = addToCatalog(composed, userSystem, catalog)
   const { source, remarks, defaults } = composed
   const spec = { ...added.spec, variables: hideVariables(composed.variables) }
@@ -156,7 +160,7 @@ const findComposeSystem = async (
       const { rate, operationTimeoutMs } = defaults(given)
       return { rate, operationTimeoutMs }
     })
-  return { ...added, spec, source, remarks, ...omitUndefined({ defaults, parameters }) }
+  return { ...added, spec, source, files, remarks, ...omitUndefined({ defaults, parameters }) }
 }
 
 const findTestSystem = async (

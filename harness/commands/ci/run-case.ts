@@ -3,8 +3,9 @@
  * reproduce it.
  */
 
+import { INTERRUPTION } from '../../../results/outcome.ts'
 import { backends } from '../../backends/index.ts'
-import type { Executor, Job, RunResult } from '../../executor/executor.ts'
+import { type Executor, failedResult, type Job, type RunResult } from '../../executor/executor.ts'
 import { hasSeededBug } from '../../search/minimize/finding.ts'
 import {
   findNearbySeed,
@@ -33,7 +34,8 @@ export const runCase = async (
   if (!needsNearbySearch({ own, isShown })) return own
   const seeds = countSeeds(one, own)
   const seed = await findNearbySeed({ run, own, seeds, isShown, executor, signal })
-  if (seed === undefined) return own
+  // A search that was cut short does not show that the bug is gone.
+  if (seed === undefined) return signal.aborted ? failedResult(job, INTERRUPTION, own.tookMs) : own
   return executor.run({ spec: { ...run, seed }, keep: 'unless-valid' }, signal)
 }
 

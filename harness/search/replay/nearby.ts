@@ -31,7 +31,7 @@ export const findNearbySeed = async (search: NearbySearch): Promise<number | und
   const { run, own, isShown, executor, signal } = search
   const seeds: number[] = []
   const validSeeds: number[] = []
-  const abandonedSeeds: number[] = []
+  const failedSeeds: number[] = []
   await measureReproduction({
     executor,
     jobs: withSeeds({ spec: run, keep: 'never' }, search.seeds - 1, 1),
@@ -39,13 +39,15 @@ export const findNearbySeed = async (search: NearbySearch): Promise<number | und
     onResult: (result, { spec }) => {
       if (isShown(result)) seeds.push(spec.seed)
       else if (result.verdict.outcome === 'valid') validSeeds.push(spec.seed)
-      else if (isAbandoned(result)) abandonedSeeds.push(spec.seed)
+      else if (isAbandoned(result) || result.verdict.outcome === 'error')
+        failedSeeds.push(spec.seed)
       search.onResult?.(result, spec.seed)
     },
     signal,
   })
   if (seeds.length === 0 && isAbandoned(own)) return undefined
-  if (seeds.length === 0) seeds.push(...abandonedSeeds)
+  // A run that has failed may hide the violation, so it is repeated and reported.
+  if (seeds.length === 0) seeds.push(...failedSeeds)
   // A fix can move the few calls of a finding into its fault, which leaves that seed without a verdict for good.
   if (seeds.length === 0 && own.verdict.outcome === 'unknown' && !signal.aborted)
     seeds.push(...validSeeds)

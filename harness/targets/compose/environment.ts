@@ -75,10 +75,23 @@ export class ComposeEnvironment {
 /** The size limit for compose files and env files. Real files are far smaller. */
 const MAX_BYTES = 16 * 2 ** 20
 
+let pathsRead: Set<string> | undefined
+
+/** Calls `load`, and also returns the compose files and env files that it has asked for. */
+export const withFilesRead = <T>(load: () => T): readonly [result: T, paths: readonly string[]] => {
+  pathsRead = new Set()
+  try {
+    return [load(), [...pathsRead]]
+  } finally {
+    pathsRead = undefined
+  }
+}
+
 /** Reads a compose file or an env file. @throws UsageError if a required file cannot be read */
 export const readProjectFile = (path: string, need: Need): string | undefined => {
   // Users pass /dev/null to mean "no variables", so treat it as an empty file.
   if (path === devNull) return ''
+  pathsRead?.add(path)
   try {
     return readRegularFile(path, { followsLinks: true, maxBytes: MAX_BYTES }).toString()
   } catch (error) {

@@ -1,10 +1,11 @@
-import { mkdtempSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { listRuntimePackages, whyCommandCannotRun } from './commands.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'commands-'))
+mkdirSync(join(folder, 'bin'))
 
 const write = (name: string, content: string | Buffer): string => {
   writeFileSync(join(folder, name), content)
@@ -24,8 +25,12 @@ test.each([
   ['two kinds of Mac', [writeBinary('fat', 'cafebabe')], /built for macOS/],
   ['Windows', [writeBinary('node.exe', '4d5a90')], /built for Windows/],
   ['another processor', ['env', 'A=1', x64], /built for Linux on amd64.*GOARCH=arm64/],
-  ["a Mac's Python", [writeBinary('python3', 'cffaedfe'), 'a.py'], /write "python3" without/],
-  ['a Mac, with the name of a runtime', [writeBinary('node', 'cffaedfe')], /build it for Linux/],
+  ["a Mac's Python", [writeBinary('bin/python3', 'cffaedfe'), 'a.py'], /write "python3" without/],
+  [
+    'a Mac, with the name of a runtime',
+    [writeBinary('bin/node', 'cffaedfe')],
+    /build it for Linux/,
+  ],
   ['a compiler', ['go', 'run', '.'], /has no go: give a program for Linux on arm64/],
   ['an unknown runtime', [write('a.ts', '#!/usr/bin/env -S deno run\n')], /has no deno/],
 ])('a command for %s is refused with advice', (_, words, advice) => {

@@ -1,6 +1,6 @@
 /** Finds out what a `--program` or a client program needs in a job container, and refuses one that cannot run there. */
 import { closeSync, openSync, readSync } from 'node:fs'
-import { basename, extname } from 'node:path'
+import { basename, dirname, extname, resolve } from 'node:path'
 import { splitCommand } from '../../../../results/command-line.ts'
 import { isFile } from '../../../base/platform.ts'
 import type { Target } from '../../backend.ts'
@@ -32,11 +32,25 @@ const MACH_O_MAGICS = ['cffaedfe', 'cefaedfe', 'cafebabe']
 const HEAD_BYTES = 4096
 
 /** The words of the user's own command that runs under the supervisor; empty if there is none. */
-export const listCommandWords = ({ spec: { userSystem }, source }: Target): readonly string[] => {
+export const listCommandWords = (
+  { spec: { userSystem }, source }: Target,
+  cwd = process.cwd(),
+): readonly string[] => {
   const isProgram = typeof userSystem === 'object' && 'program' in userSystem
   const command = isProgram ? userSystem.program : source?.protocol === 'stdio' && source.command
   if (!command) return []
-  return isFile(command) ? [command] : splitCommand(command)
+  const locate = (word: string): string => {
+    // The container has its own runtime at that path.
+    const [, name = ''] = /^(?:\/usr)?\/bin\/(\w+)$/.exec(word) ?? []
+    if (RUNTIME_PACKAGES.has(name)) return name
+    return cwd !== process.cwd() && isFile(resolve(cwd, word)) ? resolve(cwd, word) : word
+  }
+  const words = (isFile(resolve(cwd, command)) ? [command] : splitCommand(command)).map(locate)
+  // A wrapper script may start a program that was built for this host.
+  const wrapped = words
+    .filter(isFile)
+    .flatMap((file) => readShellScript(file).match(/\.\.?\/[\w./-]+/g) ?? [])
+  return [...words, ...wrapped.map(locate).filter(isFile)]
 }
 
 const readHead = (file: string): Buffer => {
@@ -61,16 +75,19 @@ const findPlatform = (file: string): string | undefined => {
   return head.toString('latin1', 0, 2) === 'MZ' ? 'Windows' : undefined
 }
 
+const readFirstLine = (file: string): string => /^#!(.*)/.exec(readHead(file).toString())?.[1] ?? ''
+
+/** Returns the beginning of a shell script; empty for any other file. */
+const readShellScript = (file: string): string =>
+  extname(file) === '.sh' || /\b(ba)?sh\b/.test(readFirstLine(file))
+    ? readHead(file).toString()
+    : ''
+
 /** The words by which a script may start a runtime: those of its first line, or all those of a shell script. */
-const listScriptWords = (file: string): readonly string[] => {
-  const text = readHead(file).toString()
-  const [first = ''] = text.startsWith('#!') ? text.split('\n') : []
-  const isShell = extname(file) === '.sh' || /\b(ba)?sh\b/.test(first)
-  return [
-    RUNTIMES_BY_ENDING[extname(file)] ?? '',
-    ...((isShell ? text : first).match(/\w+/g) ?? []),
-  ]
-}
+const listScriptWords = (file: string): readonly string[] => [
+  RUNTIMES_BY_ENDING[extname(file)] ?? '',
+  ...((readShellScript(file) || readFirstLine(file)).match(/\w+/g) ?? []),
+]
 
 /** The Debian packages that a command needs. */
 export const listRuntimePackages = (words: readonly string[]): readonly string[] => {
@@ -84,8 +101,9 @@ const findCommand = (words: readonly string[]): string | undefined =>
 
 /** The interpreter that a script's first line names. */
 const findInterpreter = (file: string): string | undefined => {
-  const line = /^#!(.*)/.exec(readHead(file).toString())?.[1] ?? ''
-  const words = line.split(/\s+/).map((word) => basename(word))
+  const words = readFirstLine(file)
+    .split(/\s+/)
+    .map((word) => basename(word))
   return findCommand(words.filter((word) => word !== '' && !word.startsWith('-')))
 }
 
@@ -102,13 +120,19 @@ export const whyCommandCannotRun = (
   const refuse = (why: string): string => `runs in the container engine here, ${why}`
   for (const file of words.filter(isFile)) {
     const platform = findPlatform(file)
-    if (platform === undefined || platform === wanted) continue
     // Many Maelstrom programs are called "node" themselves.
-    const isRuntime = RUNTIME_PACKAGES.has(basename(file)) && file !== words.at(-1)
+    const isRuntime =
+      RUNTIME_PACKAGES.has(basename(file)) &&
+      basename(dirname(file)) === 'bin' &&
+      file !== words.at(-1)
+    // A runtime of this host would lack its libraries.
+    if (platform === undefined || (platform === wanted && !isRuntime)) continue
     const advice = isRuntime
       ? `write "${basename(file)}" without its path`
       : `build it for ${wanted}, as "GOOS=linux GOARCH=${processor} go build" does`
-    return refuse(`but ${file} was built for ${platform}: ${advice}`)
+    return refuse(
+      `but ${file} was built for ${platform === wanted ? 'this host' : platform}: ${advice}`,
+    )
   }
   const first = findCommand(words)
   const command = first !== undefined && isFile(first) ? findInterpreter(first) : first

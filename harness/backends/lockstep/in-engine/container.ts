@@ -47,6 +47,8 @@ export interface ContainerRequest {
   readonly rights: Rights
   /** The files to add. They will belong to its user. */
   readonly files?: AsyncIterable<ArchiveEntry>
+  /** Ends the upload. */
+  readonly signal?: AbortSignal
   /** What the relay may call. */
   readonly methods: Methods
 }
@@ -107,9 +109,14 @@ const describeContainer = (
   }
 }
 
-const withOwner = async function* (files: AsyncIterable<ArchiveEntry>, { user }: Rights) {
-  for await (const entry of files)
+const withOwner = async function* (
+  files: AsyncIterable<ArchiveEntry>,
+  { rights: { user }, signal }: ContainerRequest,
+) {
+  for await (const entry of files) {
+    signal?.throwIfAborted()
     yield { ...entry, header: { ...entry.header, uid: user, gid: user } }
+  }
 }
 
 const ATTACH = { hijack: true, stream: true, stdin: true, stdout: true, stderr: true }
@@ -134,12 +141,12 @@ export const startJobContainer = async (
       const connection = connect(engine, stream, request.methods)
       // Only a container that has started ends by itself, so the slow upload comes afterwards.
       await container.start()
-      if (request.files !== undefined)
-        await upload(container, withOwner(request.files, request.rights))
+      if (request.files !== undefined) await upload(container, withOwner(request.files, request))
       return { container, ...connection, remove }
     })
   } catch (error) {
     await remove()
+    request.signal?.throwIfAborted()
     throw error
   }
 }

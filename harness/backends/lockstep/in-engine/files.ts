@@ -61,7 +61,7 @@ const listDependencies = (manifest: Manifest): readonly string[] => [
 
 export class FileSet {
   readonly files = new Map<string, Stats>()
-  /** Maps the links of packages, as pnpm and workspaces make them, to their real folders. */
+  /** Maps paths that lead through links, such as those of pnpm's packages, to the real ones. */
   readonly links = new Map<string, string>()
   private readonly packages = new Set<string>()
 
@@ -69,12 +69,22 @@ export class FileSet {
     for (const [file, found] of walkTree(path, isSkipped)) this.files.set(file, found)
   }
 
+  /** Like `addTree`, for a path that may lead through links. Does nothing if it is missing. */
+  addResolved(path: string, isSkipped?: IsSkipped): void {
+    if (existsSync(path)) this.addTree(this.resolve(path), isSkipped)
+  }
+
+  private resolve(path: string): string {
+    const real = realpathSync(path)
+    if (real !== path) this.links.set(path, real)
+    return real
+  }
+
   /** Adds an installed package with all its dependencies. Those that are missing, or not for Linux, are left out. */
   addPackage(name: string, from: string): void {
     const path = findPackageFolder(name, from)
     if (path === undefined || name === 'schism') return
-    const folder = realpathSync(path)
-    if (lstatSync(path).isSymbolicLink()) this.links.set(path, folder)
+    const folder = this.resolve(path)
     if (this.packages.has(folder)) return
     this.packages.add(folder)
     const { os = [] } = readManifest(folder)
@@ -89,11 +99,15 @@ export class FileSet {
 
   /** @param toName gives the path of a local file in the container */
   async *listEntries(toName: (path: string) => string): AsyncGenerator<ArchiveEntry> {
+    const isLink = (path: string) => this.links.has(path) || this.files.get(path)?.isSymbolicLink()
     for (const [path, found] of this.files) {
+      if (this.links.has(path)) continue
       const entry = await describeFile(path, toName(path), found)
       if (entry !== undefined) yield entry
     }
     for (const [path, folder] of this.links) {
+      // The link above it leads to the real file, which this link would replace.
+      if (listAncestors(dirname(path)).some(isLink)) continue
       const name = toName(path)
       const linkname = posix.relative(posix.dirname(name), toName(folder))
       yield { header: { name, type: 'symlink', linkname } }

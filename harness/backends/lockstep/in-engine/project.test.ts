@@ -1,8 +1,10 @@
 import { mkdirSync, mkdtempSync, realpathSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { execa } from 'execa'
 import { afterEach, expect, test, vi } from 'vitest'
 import { linkFolder, relativePath } from '../../../../results/platform.ts'
+import { loadSystem } from '../../../targets/resolve.ts'
 import type { Target } from '../../backend.ts'
 import { collectProject, pickVariables } from './project.ts'
 
@@ -67,19 +69,61 @@ test('of the home folder, only the named file and its imports are sent', async (
   expect((await listSent(root, ['a.mjs'])).toSorted()).toEqual(['a.mjs', 'b.mjs'])
 })
 
+test('files that Git ignores stay here, unless the run names them', async () => {
+  const root = createFiles({
+    '.gitignore': '*.pem\nbuild',
+    'id.pem': '',
+    'build/a': '',
+    'build/b': '',
+  })
+  await execa('git', ['init', '--quiet'], { cwd: root })
+  expect((await listSent(root, ['build/a'])).toSorted()).toEqual(['.gitignore', 'build/a'])
+})
+
+test('a script outside the working folder brings only the scripts beside it', async () => {
+  const root = createFiles({ 'work/x': '', 'other/a.py': '', 'other/b.py': '', 'other/key': '' })
+  expect(await listSent(join(root, 'work'), ['../other/a.py'])).toEqual([
+    '../other/a.py',
+    '../other/b.py',
+  ])
+})
+
+test('a compose project sends its compose, env and mounted files, wherever they are', async () => {
+  const compose =
+    'services:\n  a: { image: a, ports: [6379], env_file: ../a.env, volumes: [./conf:/conf] }'
+  const root = createFiles({
+    'deploy/compose.yaml': compose,
+    'deploy/conf/a': '',
+    'deploy/key': '',
+    'a.env': '',
+  })
+  const userSystem = {
+    compose: [join(root, 'deploy/compose.yaml')],
+    services: ['a'],
+    client: 'redis',
+  }
+  const target = await loadSystem({ system: 'a', userSystem })
+  expect((await listSent(root, userSystem.compose, target)).toSorted()).toEqual([
+    'a.env',
+    'deploy/compose.yaml',
+    'deploy/conf/a',
+  ])
+})
+
 test('a run of a built-in system sends no file', async () => {
   const root = createFiles({ 'notes.txt': '' })
   expect(await listSent(root, [], { spec: { system: 'etcd' } } as Target)).toEqual([])
 })
 
 test('only the variables that the project or the run mentions are sent', async () => {
-  const root = createFiles({ 'node.py': 'BUG PATH', 'compose.yaml': 'image: $TAG' })
+  const root = createFiles({
+    'node.py': 'BUG PATH',
+    'compose.yaml': 'image: $TAG',
+    '.github/a.yml': 'AWS_SECRET',
+  })
   const project = await collectProject(program, ['node.py'], root)
   const shell = { BUG: '1', TAG: '2', TOKEN: '3', GOGC: '4', PATH: '/bin', AWS_SECRET: 'x' }
-  expect(Object.keys(pickVariables(project, '"{env:TOKEN}"', shell))).toEqual([
-    'BUG',
-    'TAG',
-    'TOKEN',
-    'GOGC',
-  ])
+  expect(
+    Object.keys(pickVariables(project, { variables: { TOKEN: null, PATH: null } }, shell)),
+  ).toEqual(['BUG', 'TAG', 'GOGC', 'SCHISM_FORWARDED_TOKEN', 'SCHISM_FORWARDED_PATH'])
 })

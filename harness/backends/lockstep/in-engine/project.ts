@@ -1,15 +1,20 @@
 /** Chooses the user's files and environment variables for a job container. A run of a built-in system sends none of the files. */
-import { existsSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, realpathSync, type Stats } from 'node:fs'
 import { homedir } from 'node:os'
-import { basename, dirname, join, resolve } from 'node:path'
+import { basename, dirname, extname, join, resolve } from 'node:path'
+import { execaSync } from 'execa'
 import { isInside } from '../../../../results/platform.ts'
+import type { RunSpec } from '../../../../results/run.ts'
 import { isSchismOutput } from '../../../../results/store.ts'
 import { bundle } from '../../../base/bundle.ts'
 import { collectErrorMessages } from '../../../base/errors.ts'
 import { isFile } from '../../../base/platform.ts'
 import { succeeds } from '../../../base/promises.ts'
+import { listReferences, toForwardedName } from '../../../base/secret-references.ts'
+import type { ImageBuild } from '../../../plugin/container.ts'
 import type { Target } from '../../backend.ts'
 import { listPlaceholderSpecs } from '../../shared/placeholder-specs.ts'
+import { listCommandWords } from './commands.ts'
 import { FileSet, type IsSkipped, listAncestors, walkTree } from './files.ts'
 
 /** A larger project is not sent as a whole. */
@@ -20,6 +25,7 @@ const MAX_FILE_BYTES = 32 * 2 ** 20
 const MAX_SEARCHED_BYTES = 2 ** 20
 
 const JAVASCRIPT = /\.[cm]?[jt]sx?$/
+const SCRIPT = /\.(py|rb|pl|php|lua|exs?|sh|class|jar)$/
 /** Files that decide how those below them are loaded. */
 const SETTINGS_FILES = ['package.json', 'tsconfig.json']
 /** The outermost folder with one of these is the project that a program sees. */
@@ -33,13 +39,23 @@ const isSkipped: IsSkipped = (path, found) => {
   return isSchismOutput(path) || CACHE_MARKS.some((name) => existsSync(join(path, name)))
 }
 
+/** Asks Git which files of a folder it ignores. They are often secrets, or were built for this host. */
+const listIgnored = (cwd: string): ReadonlySet<string> => {
+  const words = 'ls-files -z --others --ignored --exclude-standard --directory'.split(' ')
+  const { stdout = '', failed } = execaSync('git', words, { cwd, reject: false })
+  const names = failed ? [] : stdout.split('\0').filter((name) => name !== '' && name !== './')
+  return new Set(names.map((name) => resolve(cwd, name)))
+}
+
 /** Lists a folder that may be a project. Returns undefined for the home folder, and for one that is too large or unreadable. */
 const listProject = (folder: string): ReadonlyMap<string, Stats> | undefined => {
   if (folder === homedir() || isInside(folder, homedir())) return undefined
+  const ignored = listIgnored(folder)
+  const isLeftOut: IsSkipped = (path, found) => ignored.has(path) || isSkipped(path, found)
   const files = new Map<string, Stats>()
   let bytes = 0
   const problems = collectErrorMessages(() => {
-    for (const [path, found] of walkTree(folder, isSkipped)) {
+    for (const [path, found] of walkTree(folder, isLeftOut)) {
       files.set(path, found)
       bytes += found.size
       if (bytes > MAX_PROJECT.bytes || files.size > MAX_PROJECT.files) throw new Error('too large')
@@ -48,16 +64,32 @@ const listProject = (folder: string): ReadonlyMap<string, Stats> | undefined => 
   return problems.length === 0 ? files : undefined
 }
 
-/** Adds the widest folder around a file that can be sent: its repository, the working folder, or its own folder. */
+/** Adds the widest folder around code that can be sent: its repository, the working folder, or its own folder in that. */
 const addProject = (set: FileSet, folder: string, cwd: string): void => {
   if (set.files.has(folder)) return
   const repository = listAncestors(folder).find((one) => existsSync(join(one, '.git')))
-  for (const root of new Set([repository ?? [], isInside(cwd, folder) ? cwd : [], folder].flat())) {
+  const inner = folder === cwd || isInside(cwd, folder) ? [cwd, folder] : []
+  for (const root of new Set([repository ?? [], inner].flat())) {
     const files = listProject(root)
     for (const [path, found] of files ?? []) set.files.set(path, found)
-    // The file may be in a folder of build results, which the project leaves out.
     if (files !== undefined) return
   }
+}
+
+/** Adds the files that a script may import by their names: those of its language beside it. */
+const addSiblings = (set: FileSet, file: string): void => {
+  if (!SCRIPT.test(file)) return
+  for (const name of readdirSync(dirname(file)))
+    if (extname(name) === extname(file)) set.addResolved(join(dirname(file), name))
+}
+
+/** The images that are built from the user's folders. */
+export const listBuilds = ({ system }: Target): readonly ImageBuild[] => {
+  const members = system.sizes.allowed.flatMap((size) => system.members(size))
+  const own = [...members, ...(system.helpers ?? [])].map((member) => system.imageOf?.(member))
+  return [system.image, ...Object.values(system.versions ?? {}), ...own]
+    .flatMap((image) => [image, image?.arm64])
+    .flatMap((image) => (typeof image === 'object' && 'build' in image ? [image.build] : []))
 }
 
 /** Adds what a JavaScript or TypeScript file imports. The runner reports a file that cannot be bundled. */
@@ -77,16 +109,16 @@ const addImports = (set: FileSet, file: string): Promise<boolean> =>
     }),
   )
 
-/** The local files that the nodes mount or copy. The user's `spec` may throw with default options, which the run reports. */
-const listMountedFiles = ({ system, source }: Target): readonly string[] => {
-  const paths: string[] = []
-  if (source !== undefined)
-    collectErrorMessages(() => {
-      for (const { settings: { binds = [], copies = [] } = {} } of listPlaceholderSpecs(
-        system,
-      ).values())
-        paths.push(...[...binds, ...copies].map(({ from }) => from))
-    })
+/** The local files that a compose file or the nodes' settings name. */
+const listSystemFiles = (target: Target): readonly string[] => {
+  const { spec, system, source, files = [] } = target
+  if (spec.userSystem === undefined || source === undefined) return []
+  const paths = [...files, ...listBuilds(target).map((one) => resolve(one.folder, one.dockerfile))]
+  // The user's `spec` may throw with default options, which the run reports.
+  collectErrorMessages(() => {
+    for (const { settings } of listPlaceholderSpecs(system).values())
+      paths.push(...[settings?.binds ?? [], settings?.copies ?? []].flat().map(({ from }) => from))
+  })
   return paths
 }
 
@@ -107,50 +139,60 @@ export const collectProject = async (
   const set = new FileSet()
   const paths = words.map((word) => resolve(cwd, word)).filter((path) => existsSync(path))
   const named = paths.filter(isFile)
-  const isOwn = target.spec.userSystem !== undefined
-  const folders = paths.map((path) => (isFile(path) ? dirname(path) : path))
+  const systemFiles = listSystemFiles(target).map((path) => resolve(cwd, path))
+  // Only code reads files that the run does not name.
+  const code = paths.filter((path) => !systemFiles.includes(path)).map((path) => realpathSync(path))
+  const folders = code.map((path) => (isFile(path) ? dirname(path) : path))
   // `python3 -m node` names no file.
-  if (isOwn && paths.length === 0) folders.push(cwd)
+  if (code.length === 0 && listCommandWords(target, cwd).length > 0) folders.push(cwd)
   for (const folder of folders) addProject(set, folder, cwd)
-  for (const path of paths) if (isInside(cwd, path) || isFile(path)) set.addTree(path, isSkipped)
-  for (const path of isOwn ? listMountedFiles(target) : []) set.addTree(path)
-  for (const file of named.filter((path) => JAVASCRIPT.test(realpathSync(path))))
+  for (const path of paths)
+    if (isInside(cwd, path) || isFile(path)) set.addResolved(path, isSkipped)
+  for (const path of code.filter(isFile)) addSiblings(set, path)
+  for (const path of systemFiles) set.addResolved(path)
+  for (const file of code.filter((path) => isFile(path) && JAVASCRIPT.test(path)))
     await addImports(set, file)
   const around = [...new Set(folders.flatMap(listAncestors))]
   const findAround = (names: readonly string[]): readonly string[] =>
     around.flatMap((folder) => names.map((name) => join(folder, name))).filter(existsSync)
   for (const file of findAround(SETTINGS_FILES)) set.addTree(file)
-  const marks = findAround(PROJECT_MARKS).filter((path) => statSync(path).isDirectory())
-  return { set, folders: [cwd, ...marks], named }
+  return { set, folders: [cwd, ...findAround(PROJECT_MARKS)], named }
 }
 
 /** Variables that describe this host, and would be wrong in the container. */
 const HOST_VARIABLES =
-  /^(_|PATH|Path|HOME|SHELL|SHLVL|USER|(OLD)?PWD|TMPDIR|TE?MP|CC|NODE_(OPTIONS|PATH|EXTRA_CA_CERTS)|PYTHONHOME|JAVA_HOME|VIRTUAL_ENV|SCHISM_QUEUE_SECRET|(XDG|LD|DYLD|DOCKER|SSH|GEM|npm)_\w+)$/
+  /^(_|PATH|Path|HOME|SHELL|SHLVL|USER|(OLD)?PWD|TMPDIR|TE?MP|CC|NODE_(OPTIONS|PATH|EXTRA_CA_CERTS)|PYTHONHOME|JAVA_HOME|VIRTUAL_ENV|SCHISM_QUEUE\w*|(XDG|LD|DYLD|DOCKER|SSH|GEM|npm)_\w+)$/
+/** Packages, pages and CI jobs name many variables that no run reads. */
+const UNREAD_FILES = /node_modules|\.md$|[\\/]\.(github|gitlab|circleci)/
 /** Variables that schism or a runtime reads, although the user's files need not mention them. */
 const ALWAYS_SENT =
   /^((SCHISM|COMPOSE)_\w+|COLUMNS|NODE_ENV|PYTHONPATH|CLASSPATH|JAVA_TOOL_OPTIONS|RUBY(LIB|OPT)|GO(DEBUG|GC)|RUST_(LOG|BACKTRACE))$/
 
 /**
- * Picks the variables whose names occur in the project or in the runs. The others may be secrets that the engine has no use for.
- * @param runs their specifications, as JSON
+ * Picks the variables whose names occur in the project or in the run. The others may be secrets that the engine has no use for.
  */
 export const pickVariables = (
   { set, named }: Project,
-  runs: string,
+  run: Pick<RunSpec, 'variables'>,
   shell: NodeJS.ProcessEnv,
 ): Record<string, string> => {
   const names = Object.keys(shell).filter(
     (name) => /^\w+$/.test(name) && !HOST_VARIABLES.test(name),
   )
   const pattern = new RegExp(`\\b(${names.join('|')})\\b`, 'g')
-  const mentioned = new Set<string>(runs.match(pattern))
+  const mentioned = new Set<string>()
   for (const [path, found] of set.files)
-    if (found.isFile() && found.size <= MAX_SEARCHED_BYTES && !path.includes('node_modules'))
+    if (found.isFile() && found.size <= MAX_SEARCHED_BYTES && !UNREAD_FILES.test(path))
       for (const name of readFileSync(path, 'latin1').match(pattern) ?? []) mentioned.add(name)
   // A compiler joins strings without a separator.
   const programs = named.map((path) => readFileSync(path))
   const isNeeded = (name: string): boolean =>
     ALWAYS_SENT.test(name) || mentioned.has(name) || programs.some((bytes) => bytes.includes(name))
-  return Object.fromEntries(names.filter(isNeeded).map((name) => [name, shell[name]!]))
+  const required = [...listReferences(JSON.stringify(run)), ...Object.keys(run.variables ?? {})]
+  return Object.fromEntries([
+    ...names.filter(isNeeded).map((name) => [name, shell[name]!]),
+    ...required
+      .filter((name) => name in shell)
+      .map((name) => [toForwardedName(name), shell[name]!]),
+  ])
 }

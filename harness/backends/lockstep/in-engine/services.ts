@@ -2,9 +2,10 @@
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import type Docker from 'dockerode'
-import { toHostPath } from '../../../../results/platform.ts'
+import { toContainerPath } from '../../../../results/platform.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import { writeUnguarded } from '../../../base/output-guard.ts'
+import type { ImageBuild } from '../../../plugin/container.ts'
 import { callEngine, type Engine } from '../../shared/engine/engine.ts'
 import { joinFrames } from '../../shared/engine/frames.ts'
 import { withScratchContainer } from '../../shared/engine/scratch-container.ts'
@@ -16,6 +17,8 @@ export interface ServiceContext {
   findContainer(): Docker.Container
   /** The user's working folder, as a path in the container. */
   readonly cwd: string
+  /** The builds that the container may ask for. */
+  readonly builds: readonly ImageBuild[]
   progress(line: string): void
 }
 
@@ -26,7 +29,7 @@ export const createServices = (context: ServiceContext): ControllerServices => {
     prepareImage: (request, signal) => {
       const key = JSON.stringify(request)
       if (!images.has(key)) {
-        const image = prepareInEngine(withHostPaths(request), { ...context, signal })
+        const image = prepareInEngine(withOwnBuild(request, context), { ...context, signal })
         images.set(key, image)
         image.catch(() => images.delete(key))
       }
@@ -38,11 +41,19 @@ export const createServices = (context: ServiceContext): ControllerServices => {
   }
 }
 
-const withHostPaths = ({ source, ...request }: ImageRequest): ImageRequest => {
-  if (!('build' in source)) return { ...request, source }
-  const { folder, dockerfile } = source.build
-  const build = { ...source.build, folder: toHostPath(folder), dockerfile: toHostPath(dockerfile) }
-  return { ...request, source: { build } }
+const identifyBuild = ({ folder, dockerfile, target, args }: ImageBuild): string =>
+  JSON.stringify([toContainerPath(folder), toContainerPath(dockerfile), target, args])
+
+/** Replaces a build with the controller's own description of it. Otherwise the container could ask for any folder of this host. */
+const withOwnBuild = (request: ImageRequest, { builds }: ServiceContext): ImageRequest => {
+  const { source } = request
+  if (!('build' in source)) return request
+  const build = builds.find((one) => identifyBuild(one) === identifyBuild(source.build))
+  if (build !== undefined) return { ...request, source: { build } }
+  throw new EnvironmentError(
+    `virtual time in the engine cannot build ${source.build.folder}, because the system names other builds on this host`,
+    'unsupported',
+  )
 }
 
 /**

@@ -13,7 +13,7 @@ import { listCommandWords, listRuntimePackages, whyCommandCannotRun } from './co
 import { type Rights, startJobContainer } from './container.ts'
 import { FileSet, listAncestors } from './files.ts'
 import { ensureJobImage } from './image.ts'
-import { collectProject, type Project, pickVariables } from './project.ts'
+import { collectProject, listBuilds, type Project, pickVariables } from './project.ts'
 import { type ControllerMethods, containerPaths, packMessage, unpackMessage } from './protocol.ts'
 import { createServices } from './services.ts'
 
@@ -24,7 +24,7 @@ export const openWorkspace = async (
   request: WorkspaceRequest,
 ): Promise<RemoteWorkspace> => {
   const { target, isInspected, progress } = request
-  const words = listCommandWords(target)
+  const words = listCommandWords(target, request.cwd)
   const refusal = whyCommandCannotRun(words, (await describeEngine(engine)).processor)
   if (refusal !== undefined) throw new UsageError(`virtual time ${refusal}${request.advise()}`)
   const packages = [...listRuntimePackages(words), ...(isInspected ? ['gdb'] : [])]
@@ -37,13 +37,25 @@ export const openWorkspace = async (
   const cwd = toContainerPath(request.cwd)
   const listeners = new Map<number, (message: never) => void>()
   const methods: ControllerMethods = {
-    ...createServices({ engine, cwd, progress, findContainer: () => job.container }),
+    ...createServices({
+      engine,
+      cwd,
+      progress,
+      builds: listBuilds(target),
+      findContainer: () => job.container,
+    }),
     receive: (message) => listeners.get(message.runner)?.(unpackMessage(message)),
   }
   const files = listFiles(project, [request.store, homedir()], drivers)
-  const job = await startJobContainer(engine, { image, rights, files, methods })
+  const job = await startJobContainer(engine, {
+    image,
+    rights,
+    files,
+    methods,
+    signal: request.signal,
+  })
   const env = {
-    ...pickVariables(project, JSON.stringify(request.run), process.env),
+    ...pickVariables(project, request.run, process.env),
     HOME: toContainerPath(homedir()),
     // A runner writes reports, but does not see the terminal.
     FORCE_COLOR: String(chalk.level),

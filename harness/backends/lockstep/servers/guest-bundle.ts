@@ -5,6 +5,7 @@
 
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { SourceMap } from 'node:module'
+import { hostname } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import type { Plugin } from 'rolldown'
@@ -89,7 +90,9 @@ const ensureBundle = async (
   waiting: WaitOptions,
 ): Promise<Bundle> => {
   if (last?.text === text && isCurrent(last.bundle)) return last.bundle
-  const folder = await ensureCacheEntry(`program-${computeDigest(text)}`, waiting, async (into) => {
+  // Job containers share the cache, but each has its own copies of the files, with other times.
+  const name = `program-${computeDigest(hostname(), text)}`
+  const folder = await ensureCacheEntry(name, waiting, async (into) => {
     const { code, map, moduleIds } = await bundleGuest(text, needsMap)
     const files = [...moduleIds.filter((id) => id.startsWith('/')), import.meta.filename]
     const times = files.map((file) => [file, changedMs(file)])
