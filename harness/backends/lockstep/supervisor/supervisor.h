@@ -192,6 +192,7 @@ void take_turn(Thread *thread);
 extern long spin_limit;
 void start_watchdog(void);
 void check_progress(Thread *thread);
+void check_missed_tick(Thread *thread);
 
 /* spin.c */
 void avoid_dead_ends(Thread *thread);

@@ -132,6 +132,7 @@ static bool resume(Thread *thread) {
   thread->runs_freely = false;
   stops++;
   read_shared_clock(thread);
+  check_missed_tick(thread);
   if (thread->state == DEAD) return false;
   ptrace(PTRACE_GETREGS, thread->tid, 0, &thread->registers);
   if (thread->pause.is_due) {
