@@ -24,10 +24,10 @@ import { collectErrorMessages } from './errors.ts'
 export const hasSignals = !isWindows
 
 /** Why this host cannot run the supervisor; undefined if it can. */
-export const whyNotLinuxOnX64 = (): string | undefined =>
-  process.platform === 'linux' && process.arch === 'x64'
+export const whyNotSupportedLinux = (): string | undefined =>
+  process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch)
     ? undefined
-    : `needs Linux on x86-64, found ${process.platform} on ${process.arch}`
+    : `needs Linux on x86-64 or arm64, found ${process.platform} on ${process.arch}`
 
 /** Options of `spawn` for a child that `killTree` ends. On Windows, `detached` would open a console window. */
 export const processGroupOptions = { detached: !isWindows, windowsHide: true } as const

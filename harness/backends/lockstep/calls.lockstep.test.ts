@@ -39,7 +39,7 @@ describe('the supervisor gives up, and says why, on a process tree that would', 
   test.each([
     ['spin', /^looped without a system call for 60 s of virtual time/],
     ['poll_for_file', /^computed or used files for 0.6 s while less than 0.1 s of virtual time/],
-    ['wait_for_lease', /^sleeps in system call 257, which the supervisor does not emulate/],
+    ['wait_for_lease', /^sleeps in system call (257|56), which the supervisor does not emulate/],
     ['fork_for_ever', /^has more than 500 processes/],
     ['wait_for_a_stop', /^uses job control/],
     ['stop_with_sigtstp', /^uses job control/],
@@ -72,19 +72,18 @@ test('names, ports and the choice among listeners are the same in each run', asy
 })
 
 describe('a thread that loops without a system call goes on, and does so exactly', () => {
-  test.each(['spin_for_a_flag', 'spin_and_count', 'spin_for_a_signal', 'calibrate_for_long'])(
-    '%s',
-    async (name) => {
-      const run = () => runCases(['solo', name], { spinLimitMs: 500, flags: [] })
-      const first = await run()
-      expect(first).toMatchObject({
-        exit: 0,
-        stuck: undefined,
-        output: expect.stringMatching(/^\d+\n/),
-      })
-      expect(await run()).toEqual(first)
-    },
-  )
+  const spinning = [...caseSources.values()].join('').match(/(?<=^SOLO_CASE\()spin_\w+/gm)!
+
+  test.each([...spinning, 'calibrate_for_long'])('%s', async (name) => {
+    const run = () => runCases(['solo', name], { spinLimitMs: 500, flags: [] })
+    const first = await run()
+    expect(first).toMatchObject({
+      exit: 0,
+      stuck: undefined,
+      output: expect.stringMatching(/^\d+\n/),
+    })
+    expect(await run()).toEqual(first)
+  })
 
   test('with the input, the files and the output from before the dead end', async () => {
     const script =

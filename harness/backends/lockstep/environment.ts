@@ -2,7 +2,7 @@
 import { dirname } from 'node:path'
 import { seconds } from '../../base/clock.ts'
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
-import { whyNotLinuxOnX64 } from '../../base/platform.ts'
+import { whyNotSupportedLinux } from '../../base/platform.ts'
 import type { ClusterRequest, ConnectionMonitor, Environment, RunningCluster } from '../cluster.ts'
 import type { RunControls } from '../controls.ts'
 import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
@@ -142,7 +142,7 @@ let obstacle: Promise<string | undefined> | undefined
 
 /** Runs a trial process tree, once per process. Returns why that fails, as a sentence without its subject, or else undefined. */
 export const whyNoLockstep = (): Promise<string | undefined> => {
-  obstacle ??= Promise.resolve(whyNotLinuxOnX64()).then(
+  obstacle ??= Promise.resolve(whyNotSupportedLinux()).then(
     (why) =>
       why ?? runTrial('sandbox').catch((error) => `does not work here (${messageOf(error)})`),
   )

@@ -1,6 +1,7 @@
 import {
   chmodSync,
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -11,53 +12,19 @@ import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { milliseconds } from '../../base/clock.ts'
 import { ensureSupervisor } from './build.ts'
-import { Journal } from './journal.ts'
 import { SnapshottingSupervisor } from './saving-supervisor.ts'
 import { Step } from './steps.ts'
 import type { Supervisor } from './supervisor.ts'
+import {
+  type BranchOptions,
+  openJournal,
+  runBranch,
+  runBranches,
+  SHARED,
+} from './testing/branches.ts'
 import { caseSources, ensureCases } from './testing/cases.ts'
-import { runSupervised, type SupervisedOptions } from './testing/supervised.ts'
+import { runSupervised } from './testing/supervised.ts'
 
-const CHECKPOINT_NS = milliseconds(100)
-
-const openJournal = (): Journal => {
-  const journal = new Journal()
-  onTestFinished(() => journal.close())
-  return journal
-}
-
-interface BranchOptions extends SupervisedOptions {
-  onCheckpoint?(supervisor: Supervisor): unknown
-}
-
-/** Runs a command that gets a line of input at the checkpoint. Runs with different lines part there. */
-const runBranch = async (argv: readonly string[], line: string, options: BranchOptions) =>
-  runSupervised(argv, {
-    mounts: [[await ensureCases(), '/cases']],
-    onStart: (tree, supervisor, clock) =>
-      clock.after(CHECKPOINT_NS, () => {
-        const pass = async () => {
-          supervisor.markReady()
-          await options.onCheckpoint?.(supervisor)
-          tree.write(Buffer.from(`${line}\n`))
-        }
-        void clock.standStill(pass())
-      }),
-    ...options,
-  })
-
-/** The second run takes a snapshot and goes on, and the last two start from it. */
-const runBranches = async (argv: readonly string[], options: BranchOptions) => {
-  const journal = openJournal()
-  const results = []
-  for (const line of 'abcd') results.push(await runBranch(argv, line, { ...options, journal }))
-  expect(results[0]).toMatchObject({ errors: '', stuck: undefined, exit: 0 })
-  for (const result of results) expect(result).toEqual(results[0])
-  const { snapshots, restores, problems } = journal.counts
-  return { snapshots, restores, problems }
-}
-
-const SHARED = { snapshots: 1, restores: 2, problems: [] }
 const solo = (name: string) => ['/cases', 'solo', name]
 const saved = [...caseSources.values()].join('').match(/(?<=^SOLO_CASE\()saved_\w+/gm)!
 
@@ -99,7 +66,7 @@ test('a restore brings back the files of an image that a branch has changed or r
   const counts = await runBranches(['sh', '-c', script], {
     jail: { image },
     onJail: (supervisor) => {
-      for (const folder of ['/bin', '/lib', '/lib64', '/usr'])
+      for (const folder of ['/bin', '/lib', '/lib64', '/usr'].filter(existsSync))
         supervisor.send('mount', { node: 0, source: `${folder}/`, target: folder })
     },
   })

@@ -5,6 +5,8 @@ import { Cursor, type Elf, type LineRow, readString } from './elf.ts'
 type Strings = Readonly<Record<'general' | 'ofLines', Buffer>>
 
 interface Header {
+  /** Most advances of the address count in this many bytes. */
+  readonly unit: number
   readonly lineBase: number
   readonly lineRange: number
   /** For each standard opcode from 1 on, the number of its operands. */
@@ -64,8 +66,9 @@ const readHeader = (cursor: Cursor, strings: Strings): Header => {
   const version = cursor.fixed(2)
   if (version >= 5) cursor.at += 2
   const end = cursor.fixed(4) + cursor.at
+  const unit = cursor.fixed(1)
   // The skipped fields concern other processors, and debuggers.
-  cursor.at += version >= 4 ? 3 : 2
+  cursor.at += version >= 4 ? 2 : 1
   const lineBase = (cursor.fixed(1) << 24) >> 24
   const lineRange = cursor.fixed(1)
   const count = cursor.fixed(1) - 1
@@ -74,12 +77,12 @@ const readHeader = (cursor: Cursor, strings: Strings): Header => {
   const files =
     version >= 5 ? readPaths(cursor, strings, readPaths(cursor, strings, [])) : readOldPaths(cursor)
   cursor.at = end
-  return { lineBase, lineRange, operandCounts, files }
+  return { unit, lineBase, lineRange, operandCounts, files }
 }
 
 /** Runs the line program of one unit. */
 const runProgram = (cursor: Cursor, header: Header, onRow: (row: LineRow) => void): void => {
-  const { lineBase, lineRange, operandCounts, files } = header
+  const { unit, lineBase, lineRange, operandCounts, files } = header
   const firstSpecial = operandCounts.length + 1
   let [address, file, line] = [0, 1, 1]
   // The linker moves the rows of a function that it has dropped to address 0, from where they would overlap other code.
@@ -88,7 +91,7 @@ const runProgram = (cursor: Cursor, header: Header, onRow: (row: LineRow) => voi
   while (cursor.at < cursor.bytes.length) {
     const opcode = cursor.fixed(1)
     if (opcode >= firstSpecial) {
-      address += Math.floor((opcode - firstSpecial) / lineRange)
+      address += unit * Math.floor((opcode - firstSpecial) / lineRange)
       line += lineBase + ((opcode - firstSpecial) % lineRange)
       emit()
     } else if (opcode === OPCODES.extended) {
@@ -101,10 +104,11 @@ const runProgram = (cursor: Cursor, header: Header, onRow: (row: LineRow) => voi
       }
       cursor.at = end
     } else if (opcode === OPCODES.copy) emit()
-    else if (opcode === OPCODES.address) address += cursor.unsigned()
+    else if (opcode === OPCODES.address) address += unit * cursor.unsigned()
     else if (opcode === OPCODES.line) line += cursor.signed()
     else if (opcode === OPCODES.file) file = cursor.unsigned()
-    else if (opcode === OPCODES.constant) address += Math.floor((255 - firstSpecial) / lineRange)
+    else if (opcode === OPCODES.constant)
+      address += unit * Math.floor((255 - firstSpecial) / lineRange)
     else if (opcode === OPCODES.fixed) address += cursor.fixed(2)
     else for (let left = operandCounts[opcode - 1]!; left > 0; left--) cursor.unsigned()
   }

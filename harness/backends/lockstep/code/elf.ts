@@ -1,6 +1,8 @@
-/** Reads the sections of an executable for Linux on x86-64. The file is untrusted, so every reader may throw a RangeError. */
+/** Reads the sections of an executable for Linux on x86-64 or arm64. The file is untrusted, so every reader may throw a RangeError. */
 import { readSync } from 'node:fs'
 import { inflateSync } from 'node:zlib'
+
+export type Processor = 'x86-64' | 'arm64'
 
 export interface Section {
   readonly address: number
@@ -30,7 +32,7 @@ export interface FunctionList {
 /** A larger section counts as missing, bytes. */
 const MAX_SECTION = 2 ** 28
 const HEADER_SIZE = 64
-const X86_64 = 62
+const PROCESSORS: Readonly<Record<number, Processor>> = { 62: 'x86-64', 183: 'arm64' }
 const NO_BITS = 8
 const COMPRESSED = 0x800
 const COMPRESSION_HEADER_SIZE = 24
@@ -41,14 +43,17 @@ export const readString = (bytes: Buffer, at: number): string =>
   bytes.toString('utf8', at, bytes.indexOf(0, at))
 
 export class Elf {
+  readonly processor: Processor
   readonly entry: number
   private readonly headers = new Map<string, Buffer>()
 
   /** @throws RangeError if the file is no such executable */
   constructor(private readonly fd: number) {
     const header = this.read(0, HEADER_SIZE)
-    if (header.toString('latin1', 0, 5) !== '\x7fELF\x02' || header.readUInt16LE(18) !== X86_64)
-      throw new RangeError('not a program for x86-64')
+    const processor = PROCESSORS[header.readUInt16LE(18)]
+    if (header.toString('latin1', 0, 5) !== '\x7fELF\x02' || processor === undefined)
+      throw new RangeError('not a program for x86-64 or arm64')
+    this.processor = processor
     this.entry = readWord(header, 24)
     const table = this.read(readWord(header, 40), HEADER_SIZE * header.readUInt16LE(60))
     const names = this.readContent(table.subarray(HEADER_SIZE * header.readUInt16LE(62)))

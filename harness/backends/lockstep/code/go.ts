@@ -26,7 +26,14 @@ export interface GoFunctionList extends FunctionList {
   readonly functions: readonly GoFunction[]
 }
 
-const HEADERS = ['f0ffffff00000108', 'f1ffffff00000108'].map((hex) => Buffer.from(hex, 'hex'))
+/** A header has the version, the size of the shortest instruction, and that of a pointer. */
+const HEADERS = [
+  'f0ffffff00000108',
+  'f1ffffff00000108',
+  'f0ffffff00000408',
+  'f1ffffff00000408',
+].map((hex) => Buffer.from(hex, 'hex'))
+const INSTRUCTION_SIZE_AT = 6
 /** The positions of fields in the record of a function. */
 const FIELDS = { name: 4, files: 20, lines: 24, unit: 32, kind: 36 }
 /** Assembly may hold data, and nobody wants to hear of generated code. */
@@ -116,7 +123,7 @@ class GoTable {
     return { rows, end: address }
   }
 
-  /** Each pair in such a table has the change of the value, and the number of bytes for which the new value holds. */
+  /** Each pair in such a table has the change of the value, and the length of the code for which the new value holds. */
   private readValues(record: number, field: number): readonly { value: number; end: number }[] {
     const offset = this.bytes.readUInt32LE(record + field)
     if (offset === 0) return []
@@ -127,7 +134,7 @@ class GoTable {
       const change = cursor.unsigned()
       if (change === 0 && values.length > 0) return values
       value += change % 2 === 1 ? -(change + 1) / 2 : change / 2
-      end += cursor.unsigned()
+      end += this.bytes[INSTRUCTION_SIZE_AT]! * cursor.unsigned()
       values.push({ value, end })
     }
   }

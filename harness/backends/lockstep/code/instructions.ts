@@ -14,6 +14,11 @@ export interface Instruction {
   readonly isCall: boolean
 }
 
+export interface InstructionFinder {
+  /** Returns undefined if the function is outside the section, or there is any doubt about its instructions. */
+  find(of: CodeFunction): readonly Instruction[] | undefined
+}
+
 /** `mov rbp, rsp`. After this instruction, that register points into the stack too. */
 const SETS_FRAME_POINTER = Buffer.from([0x48, 0x89, 0xe5])
 
@@ -24,7 +29,7 @@ interface Decoded {
   readonly isShared: boolean
 }
 
-export class InstructionFinder {
+export class X64InstructionFinder implements InstructionFinder {
   /** The decoder takes 50 ms to load, and most runs never need it. */
   private readonly iced: typeof Iced = createRequire(import.meta.url)('iced-x86')
   private readonly instruction = new this.iced.Instruction()
@@ -34,7 +39,6 @@ export class InstructionFinder {
     private readonly isGo: boolean,
   ) {}
 
-  /** Returns undefined if the function is outside the section, or there is any doubt about its instructions. */
   find({ start, size }: CodeFunction): readonly Instruction[] | undefined {
     const from = start - this.text.address
     if (from < 0 || from + size > this.text.bytes.length) return undefined

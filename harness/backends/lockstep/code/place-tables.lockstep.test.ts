@@ -50,10 +50,18 @@ test.each(['-gdwarf-3', '-gdwarf-4', '-gdwarf-5 -gz'])(
 )
 
 test('data in a function and a jump into an instruction get no place', async () => {
-  const bodies = {
+  const x64 = {
     plain: 'mov (%rdi), %eax; ret',
     with_data: 'ret; .byte 0x8b, 0x07',
     with_overlap: 'je 1f; lock; 1: incl (%rdi); ret',
+  }
+  const arm64 = {
+    plain: 'ldr w0, [x0]; ret',
+    with_data: 'ret; .word 0xb9400000',
+    with_constant: 'ldr x0, 1f; br x1; 1: .word 0xb9400000, 0xb9400000',
+  }
+  const bodies = {
+    ...(process.arch === 'arm64' ? arm64 : x64),
     ...Object.fromEntries(Array.from({ length: 10 }, (_, nth) => [`empty_${nth}`, 'ret'])),
   }
   const functions = Object.entries({ ...bodies, main: 'ret' }).map(

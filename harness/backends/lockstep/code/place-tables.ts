@@ -7,6 +7,7 @@ import { closeSync, fstatSync, openSync, readlinkSync, writeFileSync } from 'nod
 import { basename } from 'node:path'
 import type { CodePlace } from '../../../plugin/capabilities/preemption.ts'
 import type { EventFields } from '../protocol.ts'
+import { Arm64InstructionFinder } from './arm64-instructions.ts'
 import {
   type CodeFunction,
   Elf,
@@ -16,7 +17,7 @@ import {
 } from './elf.ts'
 import { isGoProgram, listGoFunctions } from './go.ts'
 import { listGoEntryPoints } from './go-entrances.ts'
-import { InstructionFinder } from './instructions.ts'
+import { type InstructionFinder, X64InstructionFinder } from './instructions.ts'
 import { isInterpreterOrVm, isSystemProgram } from './programs.ts'
 import { listNativeFunctions } from './symbols.ts'
 
@@ -26,7 +27,12 @@ type Purpose = (typeof PURPOSES)[number]
 
 /** The sizes of the ID and the count, and of a `Place`, as in `supervisor/probes.h`. */
 const HEADER_SIZE = 16
-const PLACE_SIZE = 8
+const PLACE_SIZE = 12
+/** `opcodeSize` is the size of `Opcode` in `supervisor/processors/`. */
+const PROCESSORS = {
+  'x86-64': { Finder: X64InstructionFinder, opcodeSize: 1 },
+  arm64: { Finder: Arm64InstructionFinder, opcodeSize: 4 },
+}
 const MAX_TABLES = 64
 /** If fewer of its functions decode, the list of a program's functions is probably wrong, and the others decode by chance. */
 const MIN_DECODED_SHARE = 0.9
@@ -45,15 +51,18 @@ export class PlaceTable {
   readonly bytes: Buffer
   /** For each place, the index of its function. */
   readonly owners: Uint32Array
+  private readonly entry: number
 
   /** @param places sorted by address */
   constructor(
     readonly id: number,
     readonly list: FunctionList,
     places: readonly Place[],
-    private readonly entry: number,
+    { entry, processor }: Elf,
     text: Section,
   ) {
+    const { opcodeSize } = PROCESSORS[processor]
+    this.entry = entry
     this.owners = Uint32Array.from(places, ({ owner }) => owner)
     this.bytes = Buffer.alloc(HEADER_SIZE + PLACE_SIZE * places.length)
     this.bytes.writeUIntLE(id, 0, 6)
@@ -61,8 +70,8 @@ export class PlaceTable {
     for (const [index, { address, isCall }] of places.entries()) {
       const at = HEADER_SIZE + PLACE_SIZE * index
       this.bytes.writeInt32LE(address - entry, at)
-      this.bytes[at + 4] = text.bytes.readUInt8(address - text.address)
-      this.bytes[at + 5] = Number(isCall)
+      this.bytes.writeUInt32LE(text.bytes.readUIntLE(address - text.address, opcodeSize), at + 4)
+      this.bytes[at + 8] = Number(isCall)
     }
   }
 
@@ -121,16 +130,17 @@ const listPausePlaces = ({ functions }: FunctionList, finder: InstructionFinder)
 
 const buildTable = (id: number, purpose: Purpose, elf: Elf, text: Section): PlaceTable => {
   const create = (list: FunctionList, places: readonly Place[]) =>
-    new PlaceTable(id, list, places, elf.entry, text)
+    new PlaceTable(id, list, places, elf, text)
+  const { Finder } = PROCESSORS[elf.processor]
   const isInText = ({ start }: CodeFunction): boolean =>
     start >= text.address && start < text.address + text.bytes.length
   if (!isGoProgram(elf)) {
     const all = listNativeFunctions(elf)
     const list = { ...all, functions: all.functions.filter(isInText) }
-    return create(list, listPausePlaces(list, new InstructionFinder(text, false)))
+    return create(list, listPausePlaces(list, new Finder(text, false)))
   }
   const all = listGoFunctions(elf, text.address)
-  const finder = new InstructionFinder(text, true)
+  const finder = new Finder(text, true)
   if (purpose === 'pauses') return create(all, listPausePlaces(all, finder))
   const own = { ...all, functions: all.functions.filter(({ isOwn }) => isOwn) }
   const isSound = listPausePlaces(own, finder).length > 0

@@ -15,7 +15,7 @@ import {
 
 const SYMBOL_SIZE = 24
 const FUNCTION_SYMBOL = 2
-/** Addresses are signed integers of four bytes that count from their own position. Compilers for x86-64 use nothing else. */
+/** Addresses are signed integers of four bytes that count from their own position. Compilers for x86-64 and arm64 use nothing else. */
 const RELATIVE_ADDRESSES = 0x1b
 
 const LIBRARY_FUNCTION = /^(_|(std|core|alloc)::)/

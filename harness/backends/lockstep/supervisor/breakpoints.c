@@ -14,7 +14,7 @@ typedef enum { ELSEWHERE, DATA_FILE, OUTSIDE } Destination;
 
 /* Data goes outside through a socket, or through the process tree's standard output. */
 static Destination find_destination(const Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   if (call == SYS_io_submit) return DATA_FILE;
   bool sends = call == SYS_sendto || call == SYS_sendmsg || call == SYS_sendmmsg;
   if (!is_write_call(call) && !sends && call != SYS_sendfile) return ELSEWHERE;
@@ -76,7 +76,7 @@ static bool count_call(const Thread *thread, int fd) {
 
 /* A write or a sync also names its file, if its first argument is one. */
 static void count_beginning_call(const Thread *thread, const Breakpoint *breakpoint) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   bool has_file = breakpoint->call == WRITE_CALL ? is_write_call(call)
                                                  : call == SYS_fsync || call == SYS_fdatasync;
   int copy = has_file ? borrow(thread->process, argument(thread, 0)) : -1;
@@ -109,6 +109,6 @@ bool stop_at_breakpoint(Thread *thread) {
  */
 bool stop_at_end_of_sync(const Thread *thread, int fd) {
   const Node *node = thread->process->tree->node;
-  report_sync(find_disk(node), find_call(thread->registers.orig_rax)->name, fd);
+  report_sync(find_disk(node), find_call(thread->registers.call)->name, fd);
   return is_counting(node) && find_breakpoint(node)->call == END_OF_SYNC && count_call(thread, fd);
 }

@@ -11,7 +11,7 @@
 static size_t list_buffers(const Thread *thread, struct iovec buffers[IOV_MAX]) {
   struct msghdr message = {.msg_iov = (void *)argument(thread, 1),
                            .msg_iovlen = argument(thread, 2)};
-  switch (thread->registers.orig_rax) {
+  switch (thread->registers.call) {
   case SYS_sendmsg:
   case SYS_recvmsg:
     if (!peek(thread, argument(thread, 1), &message, sizeof message)) return 0;
@@ -30,7 +30,7 @@ static size_t list_buffers(const Thread *thread, struct iovec buffers[IOV_MAX]) 
 
 /* Returns the offset that the call names, or -1 if it uses the position of the descriptor. */
 long find_position(const Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   bool has_offset = call == SYS_pread64 || call == SYS_preadv || call == SYS_preadv2 ||
                     call == SYS_pwrite64 || call == SYS_pwritev || call == SYS_pwritev2;
   return has_offset ? argument(thread, 3) : -1;

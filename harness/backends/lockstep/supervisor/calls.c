@@ -187,5 +187,5 @@ const Call *find_call(long number) {
   static const Call other = {NULL, let_pass, always};
   static const Call newer = {"newer", handle_refused, always, DIFFERS(newer_call), 3};
   if ((size_t)number >= MAX_CALLS) return &newer;
-  return calls[number].name ? &calls[number] : &other;
+  return calls[number].name && has_call(number) ? &calls[number] : &other;
 }

@@ -40,7 +40,7 @@ void capture_write(Thread *thread, const Disk *disk, Write write) {
 /* Call this when a breakpoint fails a write or a sync. */
 void capture_failure(Thread *thread, const Disk *disk, int error) {
   if (!disk->is_captured) return;
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   const Target *file = call == SYS_msync || call == SYS_sync ? NULL : find_target(thread);
   const char *action = error == EIO ? "EIO for a sync of" : "ENOSPC for a write to";
   capture_call(disk, action, file ? file->copy : -1, "", (Bytes){0});

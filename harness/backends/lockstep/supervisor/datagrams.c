@@ -144,7 +144,7 @@ static int send_message(const Node *node, int socket, Message message) {
 }
 
 static struct msghdr read_header(const Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   struct msghdr header = {0};
   if (call == SYS_sendmsg) peek(thread, argument(thread, 1), &header, sizeof header);
   if (call == SYS_sendto)
@@ -198,7 +198,7 @@ static long send_call(const Thread *thread, int socket) {
 
 static long send_batch(const Thread *thread, int socket) {
   Thread single = *thread;
-  single.registers.orig_rax = SYS_sendmsg;
+  single.registers.call = SYS_sendmsg;
   long count = 0;
   for (; count < earlier((unsigned)argument(thread, 2), MAX_BATCH); count++) {
     long entry = argument(thread, 1) + count * sizeof(struct mmsghdr);
@@ -214,7 +214,7 @@ static long send_batch(const Thread *thread, int socket) {
 bool send_datagrams(Thread *thread, int socket) {
   const Node *node = thread->process->tree->node;
   ensure_port(node, socket);
-  if (thread->registers.orig_rax == SYS_sendmmsg) {
+  if (thread->registers.call == SYS_sendmmsg) {
     answer(thread, send_batch(thread, socket));
     return true;
   }

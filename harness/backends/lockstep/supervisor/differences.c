@@ -27,7 +27,7 @@ void note_difference(Tree *tree, Difference difference, const char *cause) {
 /* Reports the thread's call with its arguments, once for each process tree and call. */
 void note_call(const Thread *thread, Difference difference, int argument_count) {
   Tree *tree = thread->process->tree;
-  unsigned long number = thread->registers.orig_rax;
+  unsigned long number = thread->registers.call;
   uint64_t *reported = &tree->reported[number < MAX_CALLS ? number : MAX_CALLS];
   if (*reported >> difference & 1) return;
   *reported |= 1UL << difference;
@@ -53,7 +53,7 @@ void refuse_call(Thread *thread, Difference difference, int argument_count) {
 }
 
 void handle_refused(Thread *thread) {
-  const Call *call = find_call(thread->registers.orig_rax);
+  const Call *call = find_call(thread->registers.call);
   refuse_call(thread, call->difference, call->argument_count);
 }
 

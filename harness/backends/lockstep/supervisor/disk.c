@@ -124,7 +124,7 @@ static bool transfer(Thread *thread, Disk *disk, long bytes) {
 }
 
 bool is_sync_call(const Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   return call == SYS_fsync || call == SYS_fdatasync || call == SYS_sync || call == SYS_syncfs ||
          (call == SYS_msync && argument(thread, 2) & MS_SYNC);
 }
@@ -150,7 +150,7 @@ static void begin_sync_call(Thread *thread, Disk *disk, const Target *file) {
   faults->is_syncing = true;
   if (file) begin_sync(disk, file->copy, &faults->bytes);
   else {
-    if (thread->registers.orig_rax == SYS_msync) sync_mapped_range(thread, &disk->log, false);
+    if (thread->registers.call == SYS_msync) sync_mapped_range(thread, &disk->log, false);
     else record_all_stores(&disk->log);
     faults->bytes = count_unsynced_bytes(&disk->log, NULL);
   }
@@ -164,7 +164,7 @@ static void fail_once(Thread *thread, const Disk *disk, int error) {
 }
 
 static void handle_disk_sync(Thread *thread, Disk *disk, Handler *handle) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   bool is_for_file = call == SYS_fsync || call == SYS_fdatasync;
   const Target *file = is_for_file ? find_target(thread) : NULL;
   if (is_for_file && !(file && is_on_disk(disk, file->copy))) return handle(thread);
@@ -259,7 +259,7 @@ static bool is_read_call(long call) {
 
 /* Returns whether the call on a data file may go on. */
 static bool admit_file_call(Thread *thread, Disk *disk, const Target *file) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   if (is_read_call(call)) return admit_call(thread, disk, 0);
   if ((fcntl(file->copy, F_GETFL) & O_ACCMODE) == O_RDONLY) return true;
   if (call == SYS_fallocate) return admit_fallocate(thread, disk, file);
@@ -279,9 +279,9 @@ static bool admit_file_call(Thread *thread, Disk *disk, const Target *file) {
   return true;
 }
 
-/* The filter traps only shared mappings. */
 static void note_mapping(const Thread *thread, Disk *disk) {
-  if (!(argument(thread, 2) & PROT_WRITE) || argument(thread, 3) & MAP_ANONYMOUS) return;
+  bool is_shared_file = (argument(thread, 3) & (MAP_SHARED | MAP_ANONYMOUS)) == MAP_SHARED;
+  if (!is_shared_file || !(argument(thread, 2) & PROT_WRITE)) return;
   int copy = borrow(thread->process, argument(thread, 4));
   struct stat file;
   if (!fstat(copy, &file) && S_ISREG(file.st_mode) && is_on_disk(disk, copy) &&
@@ -292,7 +292,7 @@ static void note_mapping(const Thread *thread, Disk *disk) {
 
 /* Runs the handler of a call, unless the disk refuses or delays the call. */
 void handle_on_disk(Thread *thread, Disk *disk, Handler *handle) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   if (now() >= disk->next_write_back) {
     disk->next_write_back = now() + WRITE_BACK_INTERVAL;
     record_all_stores(&disk->log);

@@ -7,34 +7,34 @@
 #include <elf.h>
 #include <sys/mman.h>
 
-#define SYSCALL_INSTRUCTION 0x050f
+#define CALL_AND_BREAKPOINT (CALL_INSTRUCTION | BREAKPOINT << 8 * CALL_INSTRUCTION_SIZE)
 #define AT_RANDOM_SIZE 16
 
-/* Makes the thread run one system call. A `syscall` instruction must stand at `start.rip`. */
+/* Makes the thread run one system call. CALL_AND_BREAKPOINT must stand at `start.pc`. */
 static long inject_call(Thread *thread, Registers start, long number, const long arguments[6]) {
   Registers registers = start;
-  registers.rax = number;
-  registers.orig_rax = -1;
+  registers.next_call = number;
+  registers.call = -1;
   for (int i = 0; i < 6; i++) set_argument(&registers, i, arguments[i]);
-  ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
+  write_registers(thread->tid, &registers);
   for (;;) {
-    ptrace(PTRACE_SINGLESTEP, thread->tid, 0, 0);
+    ptrace(PTRACE_CONT, thread->tid, 0, 0);
     int status = await_stop(thread);
     if (!WIFSTOPPED(status)) return -ESRCH;
     if (status >> 8 == SIGTRAP) break;
     if (WSTOPSIG(status) != SIGTRAP) thread->signal = WSTOPSIG(status);
   }
-  ptrace(PTRACE_GETREGS, thread->tid, 0, &registers);
-  return registers.rax;
+  read_registers(thread->tid, &registers);
+  return registers.result;
 }
 
 static bool map_clock(Thread *thread, Registers start) {
-  long path = start.rsp - sizeof CLOCK_FILE;
+  long path = start.sp - sizeof CLOCK_FILE;
   poke(thread, path, CLOCK_FILE, sizeof CLOCK_FILE);
-  long first_instruction = ptrace(PTRACE_PEEKTEXT, thread->tid, start.rip, 0);
-  ptrace(PTRACE_POKETEXT, thread->tid, start.rip, SYSCALL_INSTRUCTION);
+  long first_instruction = ptrace(PTRACE_PEEKTEXT, thread->tid, start.pc, 0);
+  ptrace(PTRACE_POKETEXT, thread->tid, start.pc, CALL_AND_BREAKPOINT);
 
-  long fd = inject_call(thread, start, SYS_open, (long[6]){path, O_RDWR});
+  long fd = inject_call(thread, start, SYS_openat, (long[6]){AT_FDCWD, path, O_RDWR});
   long clock[6] = {CLOCK_ADDRESS, PAGE, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED_NOREPLACE,
                    fd};
   bool is_mapped = inject_call(thread, start, SYS_mmap, clock) == CLOCK_ADDRESS;
@@ -48,8 +48,8 @@ static bool map_clock(Thread *thread, Registers start) {
   inject_call(thread, start, SYS_mprotect,
               (long[6]){VDSO_ADDRESS, VDSO_SIZE, PROT_READ | PROT_EXEC});
 
-  ptrace(PTRACE_POKETEXT, thread->tid, start.rip, first_instruction);
-  ptrace(PTRACE_SETREGS, thread->tid, 0, &start);
+  ptrace(PTRACE_POKETEXT, thread->tid, start.pc, first_instruction);
+  write_registers(thread->tid, &start);
   return is_mapped;
 }
 
@@ -70,9 +70,10 @@ static void edit_auxiliary_vector(Thread *thread, long stack) {
   for (; peek(thread, address, &entry, sizeof entry) && entry.a_type; address += sizeof entry) {
     if (entry.a_type == AT_RANDOM) write_random_bytes(thread, entry.a_un.a_val, AT_RANDOM_SIZE);
     if (entry.a_type == AT_ENTRY) thread->process->code.entry = entry.a_un.a_val;
-    if (entry.a_type != AT_SYSINFO_EHDR) continue;
-    entry.a_un.a_val = VDSO_ADDRESS;
-    poke(thread, address, &entry, sizeof entry);
+    uint64_t real = entry.a_un.a_val;
+    entry.a_un.a_val =
+        entry.a_type == AT_SYSINFO_EHDR ? VDSO_ADDRESS : hide_features(entry.a_type, real);
+    if (entry.a_un.a_val != real) poke(thread, address, &entry, sizeof entry);
   }
 }
 
@@ -88,12 +89,14 @@ void prepare_program(Thread *thread) {
   ptrace(PTRACE_SYSCALL, thread->tid, 0, 0);
   await_stop(thread);
   Registers start;
-  if (ptrace(PTRACE_GETREGS, thread->tid, 0, &start)) return;
+  if (!read_registers(thread->tid, &start)) return;
   thread->process->code = (Code){0};
   thread->process->has_had_threads = false;
-  if (map_clock(thread, start)) edit_auxiliary_vector(thread, start.rsp);
+  reset_processor(thread->tid);
+  if (map_clock(thread, start)) edit_auxiliary_vector(thread, start.sp);
   else give_up(thread, "started a program that cannot map the virtual clock");
-  thread->process->segv_action = (SignalAction){0};
+  patch_program(thread);
+  thread->process->counter_action = (SignalAction){0};
   thread->process->program = identify_program(thread->process);
   thread->spin = (Spin){0};
   keep_identity_after_exec(&thread->identity);
@@ -101,4 +104,10 @@ void prepare_program(Thread *thread) {
   remove_request_queues(thread->process);
   end_vfork(thread->tid);
   notice_program(thread->process);
+}
+
+/* The filter traps only shared mappings, and those of code that may need patches. */
+void handle_mmap(Thread *thread) {
+  if (argument(thread, 3) & MAP_SHARED) doubt_mapped_content(thread);
+  else patch_library(thread);
 }

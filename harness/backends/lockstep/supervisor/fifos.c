@@ -8,7 +8,7 @@
 static bool has_fifos;
 
 void handle_mknod(Thread *thread) {
-  has_fifos |= S_ISFIFO(argument(thread, thread->registers.orig_rax == SYS_mknod ? 1 : 2));
+  has_fifos |= S_ISFIFO(argument(thread, thread->registers.call == SYS_mknod ? 1 : 2));
 }
 
 void leave_fifo(Thread *thread) {

@@ -175,7 +175,7 @@ static void edit_statx(const Thread *thread, long address) {
 }
 
 void handle_stat(Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   if (run_call(thread, thread->registers) != 0) return;
   if (call == SYS_statx) edit_statx(thread, argument(thread, 4));
   else edit_stat(thread, argument(thread, call == SYS_newfstatat ? 2 : 1));
@@ -190,7 +190,7 @@ static void note_times(const struct stat *status, bool keeps_access, bool keeps_
 }
 
 void handle_utime(Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   struct timespec given[2] = {0};
   bool is_at = call == SYS_utimensat || call == SYS_futimesat;
   bool follows = call != SYS_utimensat || !(argument(thread, 3) & AT_SYMLINK_NOFOLLOW);
@@ -226,7 +226,7 @@ long draw_sync_time(uint64_t random) {
 
 /* Takes some time, so that other threads run meanwhile. Nothing needs to reach the host's disk. */
 void handle_sync(Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   const Target *target = call == SYS_sync ? NULL : find_target(thread);
   bool has_disk = target && (S_ISREG(target->file.st_mode) || S_ISDIR(target->file.st_mode));
   /* The kernel reports the error. */

@@ -27,11 +27,12 @@ static const struct {
     /* An event loop that only looks cannot sleep, and makes a fifth of all calls of etcd. */
     {SYS_epoll_wait, 3, BPF_JSET, ~0U},
     {SYS_epoll_pwait, 3, BPF_JSET, ~0U},
-    /* Only the handler of SIGSEGV matters (rdtsc.c), and a shell sets dozens of others. */
-    {SYS_rt_sigaction, 0, BPF_JEQ, SIGSEGV},
+    /* Only one handler matters (counter.c), and a shell sets dozens of others. */
+    {SYS_rt_sigaction, 0, BPF_JEQ, COUNTER_SIGNAL},
     {SYS_fcntl, 1, BPF_JEQ, F_SETLKW},
     {SYS_fcntl, 1, BPF_JEQ, F_OFD_SETLKW},
     {SYS_mmap, 3, BPF_JSET, MAP_SHARED},
+    {SYS_mmap, 2, BPF_JSET, PATCHED_PROTECTION},
     {SYS_setsockopt, 2, BPF_JEQ, SO_REUSEPORT},
     {SYS_getsockopt, 2, BPF_JEQ, SO_PEERCRED},
     {SYS_prctl, 0, BPF_JEQ, PR_SET_KEEPCAPS},
@@ -100,7 +101,7 @@ static void add_memory_calls(Filter *filter) {
 void install_filter(bool is_restored) {
   Filter filter = {0};
   add_load(&filter, offsetof(struct seccomp_data, arch));
-  add_rule(&filter, BPF_JEQ, AUDIT_ARCH_I386, SECCOMP_RET_KILL_PROCESS);
+  add_rule(&filter, BPF_JEQ, AUDIT_ARCH_32_BITS, SECCOMP_RET_KILL_PROCESS);
   add_load(&filter, offsetof(struct seccomp_data, nr));
   /* This includes the x32 ABI, which has other numbers for the same calls. */
   add_rule(&filter, BPF_JGE, MAX_CALLS, REFUSE);
@@ -115,10 +116,16 @@ void install_filter(bool is_restored) {
     fail("cannot install a seccomp filter");
 }
 
-/* Call this when a thread gets SIGSYS. Returns whether this filter has sent it, and not the
- * program's. */
-bool was_refused(const Thread *thread) {
+/*
+ * Call this when a thread gets SIGSYS. Returns whether this filter has sent it, and not the
+ * program's. The thread then stands at the refused call.
+ */
+bool was_refused(Thread *thread) {
   siginfo_t info;
-  return !ptrace(PTRACE_GETSIGINFO, thread->tid, 0, &info) && info.si_code > 0 &&
-         info.si_errno == REFUSAL_MARK;
+  if (ptrace(PTRACE_GETSIGINFO, thread->tid, 0, &info) || info.si_code <= 0 ||
+      info.si_errno != REFUSAL_MARK)
+    return false;
+  /* On arm64, the registers no longer show the call when a signal is reported. */
+  thread->registers.call = info.si_syscall;
+  return true;
 }

@@ -91,7 +91,7 @@ static void wake_other_processes(const Process *process, long address) {
   FOR_EACH(Thread, thread, threads) {
     bool is_near = thread->process != process && thread->process->tree->node == process->tree->node;
     if (is_queued(thread) && thread->futex.is_shared && is_near &&
-        (thread->futex.address - address) % PAGE_SIZE == 0)
+        (thread->futex.address - address) % PAGE == 0)
       wake_waiter(thread);
   }
 }

@@ -43,7 +43,7 @@ static long report_usage(const Thread *thread) {
 
 static long answer_query(const Thread *thread) {
   long uptime = UPTIME_AT_START + now();
-  switch (thread->registers.orig_rax) {
+  switch (thread->registers.call) {
   case SYS_getrusage: return report_usage(thread);
   case SYS_times:
     poke(thread, argument(thread, 0), &(struct tms){thread->process->used / TICK},
@@ -73,7 +73,7 @@ void handle_affinity(Thread *thread) {
   size_t size = earlier((unsigned)argument(thread, 1), sizeof(uint64_t));
   uint64_t mask = 0;
   if (!target) return answer(thread, -ESRCH);
-  if (thread->registers.orig_rax == SYS_sched_getaffinity) {
+  if (thread->registers.call == SYS_sched_getaffinity) {
     if (size < sizeof mask) return answer(thread, -EINVAL);
     bool is_stored = poke(thread, argument(thread, 2), &target->processors, size);
     return answer(thread, is_stored ? (long)size : -EFAULT);

@@ -56,10 +56,21 @@ static void raise_file_limit(void) {
   setrlimit(RLIMIT_NOFILE, &files);
 }
 
+/* Some kernels for arm64 have larger pages, or fewer bits in an address. */
+static void check_memory_layout(void) {
+  errno = 0;
+  if (getpagesize() != PAGE)
+    fail("the kernel has pages of %d KB, and the supervisor needs 4 KB", getpagesize() >> 10);
+  /* The kernel puts the stack near the end of the address space. */
+  if ((long)__builtin_frame_address(0) < VDSO_ADDRESS / 2)
+    fail("the kernel has too small an address space, and the supervisor needs 48 bits");
+}
+
 int main(int argc, char **argv) {
   if (argc < 3) fail("usage: supervisor SEED SPIN_LIMIT_MS [TRACE_FILE]");
   /* `enter_namespaces` starts this program again, as process 1. */
   if (getpid() != 1) {
+    check_memory_layout();
     stay_on_one_processor();
     enter_namespaces(argv);
   }

@@ -52,7 +52,7 @@ int open_subfolder(int parent, const char *name) {
 /* Returns the flags of a call that opens a file by name, or 0 for any other call. */
 int read_open_flags(const Thread *thread) {
   int flags = 0;
-  switch (thread->registers.orig_rax) {
+  switch (thread->registers.call) {
   case SYS_open: return argument(thread, 1);
   case SYS_openat: return argument(thread, 2);
   case SYS_creat: return O_WRONLY | O_CREAT | O_TRUNC;
@@ -69,7 +69,7 @@ static Effect find_effect_of_open(const Thread *thread) {
 /* Lists the names in the arguments of a call, and returns their number. */
 size_t list_names(const Thread *thread, NameArgument names[2]) {
   NameArgument *first = names;
-  switch (thread->registers.orig_rax) {
+  switch (thread->registers.call) {
   case SYS_open:
   case SYS_creat: *first = (NameArgument){0, false, find_effect_of_open(thread)}; return 1;
   case SYS_openat:

@@ -166,19 +166,14 @@ static long choose_steps(Pauses *pauses, const PlaceTable *table, long place) {
   return steps;
 }
 
-/*
- * A single step must not enter the kernel, or push the flag that makes it a single step. It must
- * not read the clock either, because the clock would go back when the thread continues.
+/* A single step must not read the clock, because the clock would go back when the thread continues.
  */
 static bool prepare_step(Thread *thread) {
-  enum { PUSHF = 0x9c, POPF = 0x9d, INT3 = 0xcc, INT = 0xcd };
-  long address = thread->registers.rip;
+  long address = thread->registers.pc;
   if (address >= VDSO_ADDRESS && address < VDSO_ADDRESS + VDSO_SIZE) return false;
-  uint8_t code[2];
-  if (!peek(thread, address, code, sizeof code)) return false;
-  if (code[0] == INT3) return lift_probe(thread, address);
-  bool is_syscall = code[0] == 0x0f && code[1] == 0x05;
-  return !is_syscall && code[0] != INT && code[0] != PUSHF && code[0] != POPF;
+  Opcode code;
+  if (!peek(thread, address, &code, sizeof code)) return false;
+  return code == BREAKPOINT ? lift_probe(thread, address) : can_step(thread, address);
 }
 
 /*
@@ -186,15 +181,16 @@ static bool prepare_step(Thread *thread) {
  * If they lead to another place, the thread pauses there instead, because that has the better name.
  */
 static long step_into_call(Thread *thread, long steps) {
-  unsigned long stack = thread->registers.rsp;
+  Registers at_call = thread->registers;
   for (long done = 0; done < steps; done++) {
-    if ((done > 0 && thread->registers.rsp == stack) || !prepare_step(thread)) return done;
+    if ((done > 0 && has_returned(&at_call, &thread->registers)) || !prepare_step(thread))
+      return done;
     ptrace(PTRACE_SINGLESTEP, thread->tid, 0, 0);
     int status = await_stop(thread);
-    if (ptrace(PTRACE_GETREGS, thread->tid, 0, &thread->registers)) return done;
+    if (!read_registers(thread->tid, &thread->registers)) return done;
     /* No other thread has run, so the instruction has faulted. It will do so again. */
     if (status != W_STOPCODE(SIGTRAP)) return done;
-    long place = find_place(thread->process, FOR_PAUSES, thread->registers.rip);
+    long place = find_place(thread->process, FOR_PAUSES, thread->registers.pc);
     if (place < 0) continue;
     thread->pause.place = place;
     return 0;

@@ -64,7 +64,7 @@ static void wait_for_watched(Thread *thread, Timeout timeout, bool has_sets) {
    */
   if (!timeout.fraction_unit && (is_ready || (int)argument(thread, timeout.index) == 0)) return;
   run_without_waiting(thread, timeout);
-  if (timeout.fraction_unit && thread->registers.orig_rax != SYS_epoll_pwait2)
+  if (timeout.fraction_unit && thread->registers.call != SYS_epoll_pwait2)
     write_duration(thread, argument(thread, timeout.index), deadline - now(),
                    timeout.fraction_unit);
 }
@@ -78,7 +78,7 @@ static bool watch_descriptor(Thread *thread, int fd, short events) {
 }
 
 void handle_epoll_wait(Thread *thread) {
-  long fraction_unit = thread->registers.orig_rax == SYS_epoll_pwait2 ? 1 : 0;
+  long fraction_unit = thread->registers.call == SYS_epoll_pwait2 ? 1 : 0;
   if (watch_descriptor(thread, argument(thread, 0), POLLIN))
     wait_for_watched(thread, (Timeout){3, fraction_unit}, false);
 }
@@ -91,7 +91,7 @@ void handle_poll(Thread *thread) {
   for (size_t i = 0; i < count; i++)
     if (requests[i].fd >= 0 && !watch_descriptor(thread, requests[i].fd, requests[i].events))
       return;
-  wait_for_watched(thread, (Timeout){2, thread->registers.orig_rax == SYS_ppoll ? 1 : 0}, false);
+  wait_for_watched(thread, (Timeout){2, thread->registers.call == SYS_ppoll ? 1 : 0}, false);
 }
 
 void handle_select(Thread *thread) {
@@ -105,6 +105,6 @@ void handle_select(Thread *thread) {
     for (int fd = 0; fd < count; fd++)
       if (bits[fd / 8] >> fd % 8 & 1 && !watch_descriptor(thread, fd, events_of_set[set])) return;
   }
-  long fraction_unit = thread->registers.orig_rax == SYS_select ? MICROSECOND : 1;
+  long fraction_unit = thread->registers.call == SYS_select ? MICROSECOND : 1;
   wait_for_watched(thread, (Timeout){4, fraction_unit}, true);
 }

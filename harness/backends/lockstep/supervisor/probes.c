@@ -1,15 +1,13 @@
 /*
- * A probe is the instruction `int3`, written over the first byte of another one. The first thread
- * that reaches it stops, and the supervisor puts the byte back. So a probe costs one stop, and is
- * no step: the run stays the same, unless the thread pauses there (pauses.c).
+ * A probe is a breakpoint instruction, written over the start of another one. The first thread that
+ * reaches it stops, and the supervisor puts the original back. So a probe costs one stop, and is no
+ * step: the run stays the same, unless the thread pauses there (pauses.c).
  *
  * A probe in the middle of an instruction would corrupt the program. So schism decodes each
  * program, and lists the places that may have one (code/place-tables.ts).
  */
 #include "probes.h"
 #include <limits.h>
-
-#define INT3 0xcc
 
 static PlaceTable *tables;
 
@@ -89,8 +87,8 @@ const PlaceTable *load_places(Process *process, Purpose purpose) {
 }
 
 /*
- * Gives each wanted place a probe, and removes those of the other places. NULL wants none. A byte
- * that the program itself has changed stays.
+ * Gives each wanted place a probe, and removes those of the other places. NULL wants none. An
+ * instruction that the program itself has changed stays.
  */
 void write_probes(const Process *process, const PlaceTable *table, const bool *is_wanted) {
   const Thread *thread = find_live_thread(process);
@@ -102,15 +100,16 @@ void write_probes(const Process *process, const PlaceTable *table, const bool *i
   /* Only the pages that change are written, because the kernel must copy them. */
   for (long next = 0; next < table->count;) {
     long start = (process->code.entry + table->places[next].offset) & -PAGE;
-    uint8_t page[PAGE];
+    Opcode page[PAGE / sizeof(Opcode)];
     bool is_mapped = pread(memory, page, PAGE, start) == PAGE, has_changed = false;
     for (; next < table->count; next++) {
       const Place *place = &table->places[next];
       long at = process->code.entry + place->offset - start;
       if (at >= PAGE) break;
       bool wants = is_wanted && is_wanted[next];
-      if (!is_mapped || page[at] != (wants ? place->original : INT3)) continue;
-      page[at] = wants ? INT3 : place->original;
+      Opcode *opcode = &page[at / sizeof *page];
+      if (!is_mapped || *opcode != (wants ? place->original : BREAKPOINT)) continue;
+      *opcode = wants ? BREAKPOINT : place->original;
       has_changed = true;
     }
     if (has_changed && pwrite(memory, page, PAGE, start) != PAGE) fail("cannot write a probe");
@@ -118,16 +117,10 @@ void write_probes(const Process *process, const PlaceTable *table, const bool *i
   close(memory);
 }
 
-static void replace_byte(const Thread *thread, long address, uint8_t before, uint8_t after) {
-  errno = 0;
-  long word = ptrace(PTRACE_PEEKTEXT, thread->tid, address, 0);
-  if (!errno && (uint8_t)word == before)
-    ptrace(PTRACE_POKETEXT, thread->tid, address, (word & ~0xffL) | after);
-}
-
 void set_probe(const Process *process, const Place *place) {
   const Thread *thread = find_live_thread(process);
-  if (thread) replace_byte(thread, process->code.entry + place->offset, place->original, INT3);
+  if (thread)
+    replace_opcode(thread, process->code.entry + place->offset, place->original, BREAKPOINT);
 }
 
 void restore_coverage_probes(const Process *process) {
@@ -176,11 +169,11 @@ long find_place(const Process *process, Purpose purpose, long address) {
 
 /* Call this when a thread gets SIGTRAP. Returns whether a probe is the cause. */
 bool has_run_probe(const Thread *thread, const Registers *registers) {
-  long address = registers->rip - 1;
+  long address = registers->pc - BREAKPOINT_ADVANCE;
   siginfo_t info;
   return (find_place(thread->process, FOR_PAUSES, address) >= 0 ||
           find_place(thread->process, FOR_COVERAGE, address) >= 0) &&
-         !ptrace(PTRACE_GETSIGINFO, thread->tid, 0, &info) && info.si_code == SI_KERNEL;
+         !ptrace(PTRACE_GETSIGINFO, thread->tid, 0, &info) && info.si_code == BREAKPOINT_CODE;
 }
 
 /* Removes a probe that the thread has reached. Returns false if the address is no place. */
@@ -191,7 +184,7 @@ bool lift_probe(Thread *thread, long address) {
     long place = find_place(thread->process, purpose, address);
     if (place < 0) continue;
     is_place = true;
-    replace_byte(thread, address, INT3, table->places[place].original);
+    replace_opcode(thread, address, BREAKPOINT, table->places[place].original);
     if (purpose == FOR_PAUSES) notice_place(thread, place);
     else if (!table->is_reached[place]) {
       table->is_reached[place] = true;
@@ -207,10 +200,11 @@ bool lift_probe(Thread *thread, long address) {
  */
 bool meet_probe(Thread *thread, int status) {
   Registers registers;
-  if (status != W_STOPCODE(SIGTRAP) || ptrace(PTRACE_GETREGS, thread->tid, 0, &registers) ||
+  if (status != W_STOPCODE(SIGTRAP) || !read_registers(thread->tid, &registers) ||
       !has_run_probe(thread, &registers))
     return false;
-  lift_probe(thread, --registers.rip);
-  ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
+  registers.pc -= BREAKPOINT_ADVANCE;
+  lift_probe(thread, registers.pc);
+  write_registers(thread->tid, &registers);
   return true;
 }

@@ -4,8 +4,8 @@
 
 /* An instruction that may get a breakpoint. code/place-tables.ts writes this layout. */
 typedef struct {
-  int32_t offset;   /* from the entry point of the program */
-  uint8_t original; /* its first byte */
+  int32_t offset;    /* from the entry point of the program */
+  uint32_t original; /* its `Opcode` */
   bool is_call;
 } Place;
 

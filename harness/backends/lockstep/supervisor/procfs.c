@@ -28,18 +28,10 @@ PRINTER(print_meminfo) {
   fputs("HugePages_Total: 0\nHugePages_Free: 0\nHugepagesize: 2048 kB\n", out);
 }
 
-/* Prints the first line of a text that starts with this name, if there is one. */
-static void copy_line(FILE *out, const char *text, const char *name) {
-  const char *line = find_line(text, name);
-  if (line) fprintf(out, "%.*s\n", (int)strcspn(line, "\n"), line);
-}
-
-/* The flags are those of the host, which the instruction CPUID shows anyway. */
 PRINTER(print_cpuinfo) {
   for (int i = 0; i < PROCESSORS; i++) {
     fprintf(out, "processor\t: %d\n", i);
-    const char *kept[] = {"vendor_id", "cpu family", "model\t", "flags"};
-    for (size_t j = 0; j < LENGTH(kept); j++) copy_line(out, real, kept[j]);
+    print_model(out, real);
     fprintf(out, "model name\t: virtual\ncpu MHz\t\t: 1000.000\nphysical id\t: 0\n");
     fprintf(out, "siblings\t: %1$d\ncore id\t\t: %2$d\ncpu cores\t: %1$d\n\n", PROCESSORS, i);
   }
@@ -175,7 +167,7 @@ static const struct {
     {"/[0-9]*/mounts", .text = "sandbox / tmpfs rw 0 0\n"},
     {"/[0-9]*/mountinfo", .text = "1 1 0:1 / / rw - tmpfs sandbox rw\n"},
     {"/[0-9]*/cgroup", .text = "0::/\n"},
-    {"/[0-9]*/smaps*", .text = ""},
+    {"/[0-9]*/smaps*", .text = SMAPS_TEXT},
     {"/[0-9]*/io", .text = "rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\nread_bytes: 0\nwrite_bytes: 0\n"
                            "cancelled_write_bytes: 0\n"},
     {"/[0-9]*/net/[tu][cd]p", .print = print_sockets},

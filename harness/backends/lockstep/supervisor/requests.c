@@ -45,7 +45,7 @@ void handle_io_setup(Thread *thread) {
   if (!peek(thread, argument(thread, 1), &id, sizeof id)) return answer(thread, -EFAULT);
   if (capacity <= 0 || id != 0) return answer(thread, -EINVAL);
   Registers mapping = thread->registers;
-  mapping.orig_rax = SYS_mmap;
+  mapping.call = SYS_mmap;
   long arguments[] = {0, PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0};
   for (int i = 0; i < 6; i++) set_argument(&mapping, i, arguments[i]);
   if ((id = run_call(thread, mapping)) < 0) return;
@@ -85,7 +85,7 @@ void remove_request_queues(const Process *process) {
 
 static void wake_readers(const Queue *queue) {
   FOR_EACH(Thread, thread, threads) {
-    long call = thread->registers.orig_rax;
+    long call = thread->registers.call;
     bool reads = thread->is_in_call && (call == SYS_io_getevents || call == SYS_io_pgetevents);
     if (reads && thread->process == queue->process) wake(thread);
   }

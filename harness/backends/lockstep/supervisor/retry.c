@@ -14,7 +14,7 @@
 
 /* Whether a thread in `wait4` or `waitid` also asks for stopped children. */
 bool waits_for_stop(const Thread *thread) {
-  return argument(thread, thread->registers.orig_rax == SYS_waitid ? 3 : 2) & WUNTRACED;
+  return argument(thread, thread->registers.call == SYS_waitid ? 3 : 2) & WUNTRACED;
 }
 
 /* The kernel does not know that such a child is stopped, so it would never report it. */
@@ -31,7 +31,7 @@ static bool has_stopped_child(const Process *parent) {
 void handle_child_wait(Thread *thread) {
   if (waits_for_stop(thread) && has_stopped_child(thread->process))
     return give_up(thread, NO_JOB_CONTROL);
-  bool is_waitid = thread->registers.orig_rax == SYS_waitid;
+  bool is_waitid = thread->registers.call == SYS_waitid;
   int options = is_waitid ? 3 : 2;
   Registers registers = thread->registers;
   set_argument(&registers, options, argument(thread, options) | WNOHANG);
@@ -69,7 +69,7 @@ static void try_until(Thread *thread, Registers attempt, int error, long deadlin
 
 void handle_lock(Thread *thread) {
   int command = argument(thread, 1), attempt;
-  if (thread->registers.orig_rax == SYS_flock) attempt = command | LOCK_NB;
+  if (thread->registers.call == SYS_flock) attempt = command | LOCK_NB;
   else if (command == F_SETLKW) attempt = F_SETLK;
   else if (command == F_OFD_SETLKW) attempt = F_OFD_SETLK;
   else return;
@@ -91,17 +91,17 @@ static bool has_operation_that_never_waits(const Thread *thread) {
 
 void handle_semop(Thread *thread) {
   static const struct timespec zero;
-  long timeout = thread->registers.orig_rax == SYS_semtimedop ? argument(thread, 3) : 0;
+  long timeout = thread->registers.call == SYS_semtimedop ? argument(thread, 3) : 0;
   long deadline = timeout ? deadline_after(thread, read_duration(thread, timeout, 1)) : NEVER;
   Registers registers = thread->registers;
-  registers.orig_rax = SYS_semtimedop;
+  registers.call = SYS_semtimedop;
   set_argument(&registers, 3, push_scratch(thread, &zero, sizeof zero));
   try_until(thread, registers, EAGAIN, has_operation_that_never_waits(thread) ? 0 : deadline);
 }
 
 /* The message queues of System V. */
 void handle_message(Thread *thread) {
-  bool sends = thread->registers.orig_rax == SYS_msgsnd;
+  bool sends = thread->registers.call == SYS_msgsnd;
   int flags = sends ? 3 : 4;
   if (argument(thread, flags) & IPC_NOWAIT) return;
   Registers registers = thread->registers;
@@ -112,7 +112,7 @@ void handle_message(Thread *thread) {
 /* The message queues of POSIX, whose descriptors can be polled. */
 void handle_queue(Thread *thread) {
   const Target *queue = find_target(thread);
-  short events = thread->registers.orig_rax == SYS_mq_timedsend ? POLLOUT : POLLIN;
+  short events = thread->registers.call == SYS_mq_timedsend ? POLLOUT : POLLIN;
   if (!queue || fcntl(queue->copy, F_GETFL) & O_NONBLOCK || is_ready(queue, events)) return;
   long timeout = argument(thread, 4);
   long deadline = timeout ? deadline_at(CLOCK_REALTIME, read_duration(thread, timeout, 1)) : NEVER;

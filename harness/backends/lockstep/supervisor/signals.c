@@ -107,7 +107,7 @@ void check_pending_signals(const Thread *thread) {
  */
 static long find_temporary_mask(const Thread *thread) {
   long address = 0;
-  switch (thread->registers.orig_rax) {
+  switch (thread->registers.call) {
   case SYS_rt_sigsuspend: return argument(thread, 0);
   case SYS_ppoll: return argument(thread, 3);
   case SYS_epoll_pwait:
@@ -128,7 +128,7 @@ bool has_signal(Thread *thread) {
   uint64_t blocked = find_field(status, "SigBlk:", 16), awaited = 0;
   long mask = find_temporary_mask(thread);
   if (mask) peek(thread, mask, &blocked, sizeof blocked);
-  if (thread->registers.orig_rax == SYS_rt_sigtimedwait)
+  if (thread->registers.call == SYS_rt_sigtimedwait)
     peek(thread, argument(thread, 0), &awaited, sizeof awaited);
   uint64_t harmless = is_shielded(thread->process) ? ~0UL : IGNORED_BY_DEFAULT;
   uint64_t ignored = find_field(status, "SigIgn:", 16) | BIT(SIGSTOP) |
@@ -150,7 +150,7 @@ static pid_t read_pidfd(const Thread *thread) {
 }
 
 static bool is_target(const Thread *sender, const Process *process) {
-  long call = sender->registers.orig_rax;
+  long call = sender->registers.call;
   pid_t target = argument(sender, 0);
   const Node *node = process->tree->node;
   if (!shares_ids(sender->process, process)) return false;
@@ -180,7 +180,7 @@ static void signal_all_others(Thread *sender, int signal) {
 }
 
 void handle_kill(Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   int signal = argument(thread, call == SYS_tgkill || call == SYS_rt_tgsigqueueinfo ? 2 : 1);
   if (signal <= 0 || signal >= NSIG) return;
   /* The targets are found first, because a killed process has no group. */
@@ -197,7 +197,7 @@ void handle_kill(Thread *thread) {
 }
 
 void handle_signal_wait(Thread *thread) {
-  long timeout = thread->registers.orig_rax == SYS_rt_sigtimedwait ? argument(thread, 2) : 0;
+  long timeout = thread->registers.call == SYS_rt_sigtimedwait ? argument(thread, 2) : 0;
   long deadline = timeout ? deadline_after(thread, read_duration(thread, timeout, 1)) : NEVER;
   /*
    * The kernel may have sent a signal by itself, such as SIGPIPE. With a signal pending, it

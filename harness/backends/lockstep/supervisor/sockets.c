@@ -252,7 +252,7 @@ static void edit_control_messages(const Thread *thread, long address) {
  * and users in the control messages.
  */
 void receive_with_control(Thread *thread) {
-  bool is_batch = thread->registers.orig_rax == SYS_recvmmsg;
+  bool is_batch = thread->registers.call == SYS_recvmmsg;
   struct msghdr message;
   if (!is_batch &&
       (!peek(thread, argument(thread, 1), &message, sizeof message) || !message.msg_controllen))

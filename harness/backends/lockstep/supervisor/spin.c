@@ -9,10 +9,8 @@
  * Steps and passes are the same in every run, so the same seed still gives the same bytes.
  */
 #include "supervisor.h"
-#include <stddef.h>
 
 #define MAX_DEAD_ENDS 16
-#define DEBUG_REGISTERS 4
 #define SAMPLES 20000 /* instructions */
 
 #define PASSES_PER_REST 16
@@ -36,11 +34,6 @@ SERVE(avoid_dead_end) {
   if (dead_end_count < MAX_DEAD_ENDS) dead_ends[dead_end_count++] = in;
 }
 
-static void set_debug_register(const Thread *thread, int index, long value) {
-  ptrace(PTRACE_POKEUSER, thread->tid, offsetof(struct user, u_debugreg) + index * sizeof(long),
-         value);
-}
-
 /* Call this before a thread continues. */
 void avoid_dead_ends(Thread *thread) {
   Spin *spin = &thread->spin;
@@ -54,25 +47,24 @@ void avoid_dead_ends(Thread *thread) {
     }
     if (i < spin->known_dead_ends) continue;
     spin->known_dead_ends++;
-    if (!is_same_program || dead_ends[i].address <= LET_TIME_PASS ||
-        spin->breakpoints == DEBUG_REGISTERS)
+    if (!is_same_program || dead_ends[i].address <= LET_TIME_PASS || spin->loop_count == MAX_LOOPS)
       continue;
-    set_debug_register(thread, spin->breakpoints++, dead_ends[i].address);
-    /* Register 7 has a bit that enables each of the others. */
-    set_debug_register(thread, 7, 0x55 >> 2 * (DEBUG_REGISTERS - spin->breakpoints));
+    spin->loops[spin->loop_count++] = dead_ends[i].address;
+    set_hardware_breakpoints(thread->tid, spin->loops, spin->loop_count);
   }
 }
 
 /* Call this when a thread gets SIGTRAP. Returns whether it stands at one of the addresses. */
 bool is_at_loop(const Thread *thread) {
   siginfo_t info;
-  return thread->spin.breakpoints > 0 && !ptrace(PTRACE_GETSIGINFO, thread->tid, 0, &info) &&
+  return thread->spin.loop_count > 0 && !ptrace(PTRACE_GETSIGINFO, thread->tid, 0, &info) &&
          info.si_code == TRAP_HWBKPT;
 }
 
 /* Counts a pass through a loop. Returns whether the thread rests now, which is a step. */
 bool count_pass(Thread *thread) {
   Spin *spin = &thread->spin;
+  spin->stands_at_loop = true;
   if (++spin->passes % PASSES_PER_REST != 0) return false;
   long rests = spin->passes / PASSES_PER_REST;
   if (rests == 1) spin->rested = 0;
@@ -81,12 +73,24 @@ bool count_pass(Thread *thread) {
   thread->state = WAITS_FOR_TIME;
   thread->deadline = now() + rest;
   char cause[48];
-  snprintf(cause, sizeof cause, "a loop at %#llx", thread->registers.rip);
+  snprintf(cause, sizeof cause, "a loop at %#lx", thread->registers.pc);
   note_difference(thread->process->tree, DIFFERS(spin), cause);
   if (spin->rested > LONG_SPIN) note_difference(thread->process->tree, DIFFERS(long_spin), cause);
   if (spin->rested > MAX_SPIN)
     give_up(thread, "looped without a system call for %ld s of virtual time", MAX_SPIN / SECOND);
   return true;
+}
+
+/* Call this right before a thread continues. Returns 0, or the status if it has stopped again. */
+int leave_loop_address(Thread *thread) {
+  int status =
+      thread->spin.stands_at_loop && !thread->signal ? pass_hardware_breakpoint(thread) : 0;
+  /* A probe at the same address must not count as another pass. */
+  Registers registers;
+  thread->spin.stands_at_loop = status == W_STOPCODE(SIGTRAP) &&
+                                read_registers(thread->tid, &registers) &&
+                                registers.pc == thread->registers.pc;
+  return status;
 }
 
 typedef struct {
@@ -103,15 +107,15 @@ static bool await_signal(const Thread *thread, int signal) {
 
 static bool take_samples(const Thread *thread, Sample *samples) {
   syscall(SYS_tgkill, thread->process->pid, thread->tid, SIGSTOP);
-  if (!await_signal(thread, SIGSTOP)) return false;
+  Registers registers;
+  if (!await_signal(thread, SIGSTOP) || !read_registers(thread->tid, &registers)) return false;
   for (Sample *sample = samples; sample < samples + SAMPLES; sample++) {
-    Registers registers;
+    emulate_step(thread, &registers);
     ptrace(PTRACE_SINGLESTEP, thread->tid, 0, 0);
-    if (!await_signal(thread, SIGTRAP) || ptrace(PTRACE_GETREGS, thread->tid, 0, &registers))
-      return false;
+    if (!await_signal(thread, SIGTRAP) || !read_registers(thread->tid, &registers)) return false;
     /* The thread would go on in the middle of an instruction. */
     if (has_run_probe(thread, &registers)) return false;
-    *sample = (Sample){registers.rip, registers.rsp, hash(0, &registers, sizeof registers)};
+    *sample = (Sample){registers.pc, registers.sp, hash(0, &registers, sizeof registers)};
   }
   return true;
 }
@@ -121,15 +125,6 @@ static int compare_samples(const void *first, const void *second) {
   if (a->stack != b->stack) return a->stack > b->stack ? -1 : 1;
   if (a->address != b->address) return a->address < b->address ? -1 : 1;
   return (a->state > b->state) - (a->state < b->state);
-}
-
-/* Whether the instruction is PAUSE, has the prefix LOCK, or is an exchange with memory. */
-static bool synchronizes(const Thread *thread, long address) {
-  uint8_t code[3];
-  if (!peek(thread, address, code, sizeof code)) return false;
-  const uint8_t *opcode = (code[0] & 0xf0) == 0x40 ? code + 1 : code;
-  return (code[0] == 0xf3 && code[1] == 0x90) || code[0] == 0xf0 ||
-         ((opcode[0] & 0xfe) == 0x86 && opcode[1] < 0xc0);
 }
 
 typedef struct {

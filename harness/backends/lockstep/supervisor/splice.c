@@ -54,7 +54,7 @@ static void move_bytes(Thread *thread, Layout layout, const Target *in, const Ta
   /* The supervisor must see these bytes. */
   bool is_special = (S_ISCHR(in->file.st_mode) || is_in_proc(in->copy) || is_udp(out->copy));
   if (is_special) return refuse_call(thread, DIFFERS(special_splice), 4);
-  bool may_wait = thread->registers.orig_rax != SYS_copy_file_range;
+  bool may_wait = thread->registers.call != SYS_copy_file_range;
   if (may_wait &&
       !(await_side(thread, layout, in, POLLIN) && await_side(thread, layout, out, POLLOUT)))
     return;
@@ -69,7 +69,7 @@ static void move_bytes(Thread *thread, Layout layout, const Target *in, const Ta
 }
 
 void handle_splice(Thread *thread) {
-  Layout layout = find_layout(thread->registers.orig_rax);
+  Layout layout = find_layout(thread->registers.call);
   Target in = {borrow(thread->process, argument(thread, layout.in))},
          out = {borrow(thread->process, argument(thread, layout.out))};
   if (!fstat(in.copy, &in.file) && !fstat(out.copy, &out.file))

@@ -47,7 +47,7 @@ static bool stamp_name(const Thread *thread, NameArgument name) {
 
 /* Call this before the handler of any call. */
 void stamp_files(const Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   if ((call == SYS_ftruncate || call == SYS_fallocate) && find_target(thread))
     note_file_write(&find_target(thread)->file);
   NameArgument names[2];

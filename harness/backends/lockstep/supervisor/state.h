@@ -1,8 +1,6 @@
 /* Nodes, process trees, processes and threads. supervisor.h includes this file. */
 #pragma once
 
-typedef struct user_regs_struct Registers;
-
 typedef struct {
   char *data;
   size_t size;
@@ -64,7 +62,7 @@ typedef struct Process {
   bool has_ended;
   bool is_stopped; /* by SIGSTOP */
   bool has_signalfd;
-  SignalAction segv_action;
+  SignalAction counter_action; /* of COUNTER_SIGNAL */
   bool is_killed;       /* by SIGKILL from the supervisor or a process tree, and not from outside */
   bool is_signalled;    /* by the `kill` that is running */
   uint64_t own_signals; /* that the supervisor has sent, as bits */
@@ -115,10 +113,14 @@ typedef struct {
   bool reads, has_partner;
 } FifoWait;
 
+#define MAX_LOOPS 4 /* x86-64 has that many hardware breakpoints */
+
 /* The loops in which a thread may spin (spin.c). */
 typedef struct {
   size_t known_dead_ends;
-  int breakpoints;
+  long loops[MAX_LOOPS]; /* the addresses of its hardware breakpoints */
+  int loop_count;
+  bool stands_at_loop; /* it has stopped at one of them, and has not gone on yet */
   long passes, rested; /* since its last system call */
 } Spin;
 

@@ -18,6 +18,7 @@
 #pragma once
 #define _GNU_SOURCE
 #include "guest/clock-page.h"
+#include "processor.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -32,7 +33,6 @@
 #include <sys/ptrace.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/user.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -84,6 +84,7 @@ uint64_t next_random(uint64_t *state);
 size_t read_text(char *text, size_t capacity, const char *path_format, ...)
     __attribute__((format(printf, 3, 4)));
 const char *find_line(const char *text, const char *name);
+void copy_line(FILE *out, const char *text, const char *name);
 uint64_t find_field(const char *text, const char *name, int base);
 int poll_now(struct pollfd *descriptors, size_t count);
 uint64_t hash(uint64_t state, const void *data, size_t size);
@@ -127,7 +128,7 @@ void release_trees(void);
 
 /* snapshot/ */
 int pass_memory_calls(Thread *thread, int status);
-void handle_mmap(Thread *thread);
+void doubt_mapped_content(const Thread *thread);
 
 /* threads.c */
 extern Thread *threads;
@@ -147,6 +148,7 @@ void set_argument(Registers *registers, int index, long value);
 bool peek(const Thread *thread, long address, void *data, size_t size);
 bool poke(const Thread *thread, long address, const void *data, size_t size);
 void poke_zeros(const Thread *thread, long address, size_t size);
+void replace_opcode(const Thread *thread, long address, Opcode before, Opcode after);
 long push_scratch(const Thread *thread, const void *data, size_t size);
 int borrow(const Process *process, int fd);
 void answer(Thread *thread, long result);
@@ -170,6 +172,7 @@ size_t fill_buffers(const Thread *thread, size_t offset, const void *data, size_
 
 /* exec.c */
 void prepare_program(Thread *thread);
+void handle_mmap(Thread *thread);
 
 /* scheduler.c */
 typedef enum { HELD, TIMED_OUT, INTERRUPTED } WaitResult;
@@ -198,6 +201,7 @@ void check_missed_tick(Thread *thread);
 void avoid_dead_ends(Thread *thread);
 bool is_at_loop(const Thread *thread);
 bool count_pass(Thread *thread);
+int leave_loop_address(Thread *thread);
 void look_for_dead_end(Thread *thread, bool is_overdue);
 
 /* probes.c and pauses.c; probes.h has the rest */
@@ -239,7 +243,7 @@ const Call *find_call(long number);
 
 /* filter.c */
 void install_filter(bool is_restored);
-bool was_refused(const Thread *thread);
+bool was_refused(Thread *thread);
 
 /* differences.c */
 Handler handle_refused, handle_clone;
@@ -280,9 +284,9 @@ void write_duration(const Thread *thread, long address, long ns, long fraction_u
 long deadline_after(const Thread *thread, long duration);
 long deadline_at(clockid_t clock, long time);
 
-/* rdtsc.c */
+/* counter.c */
 Handler handle_sigaction;
-bool emulate_rdtsc(Thread *thread);
+bool emulate_counter(Thread *thread);
 
 /* skew.c */
 void select_node_clock(const Node *node);

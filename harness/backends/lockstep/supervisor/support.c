@@ -68,6 +68,12 @@ const char *find_line(const char *text, const char *name) {
   return line;
 }
 
+/* Prints the first line of a text that starts with this name, if there is one. */
+void copy_line(FILE *out, const char *text, const char *name) {
+  const char *line = find_line(text, name);
+  if (line) fprintf(out, "%.*s\n", (int)strcspn(line, "\n"), line);
+}
+
 /* Returns the number in the line with this name, in a text such as /proc/PID/status, or 0. */
 uint64_t find_field(const char *text, const char *name, int base) {
   const char *line = find_line(text, name);

@@ -31,7 +31,7 @@ static Process *add_process(pid_t pid, const Process *parent, Tree *tree) {
   *process = (Process){.next = processes, .pid = pid, .tree = tree};
   process->has_signalfd = parent && parent->has_signalfd;
   process->is_restored = parent && parent->is_restored;
-  if (parent) process->segv_action = parent->segv_action;
+  if (parent) process->counter_action = parent->counter_action;
   if (parent) process->program = parent->program;
   if (parent) process->code = parent->code;
   process->pidfd = syscall(SYS_pidfd_open, pid, 0);
@@ -192,7 +192,7 @@ void await_end(Process *process) {
 static void park_main_thread(Thread *thread) {
   long address = 0, scratch = push_scratch(thread, &address, sizeof address);
   Registers registers = thread->registers;
-  registers.orig_rax = SYS_prctl;
+  registers.call = SYS_prctl;
   set_argument(&registers, 0, PR_GET_TID_ADDRESS);
   set_argument(&registers, 1, scratch);
   if (run_call(thread, registers) != 0 || !peek(thread, scratch, &address, sizeof address))
@@ -206,8 +206,8 @@ void handle_exit(Thread *thread) {
   if (!has_other_threads(thread)) {
     /* The last thread takes a parked main thread along. */
     Registers registers = thread->registers;
-    registers.orig_rax = SYS_exit_group;
-    ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
+    registers.call = SYS_exit_group;
+    write_registers(thread->tid, &registers);
   } else if (thread->tid == thread->process->pid) park_main_thread(thread);
   else {
     ptrace(PTRACE_CONT, thread->tid, 0, 0);

@@ -60,7 +60,7 @@ void handle_clock_gettime(Thread *thread) {
 
 /* A program that only asks learns that the clock is synchronized, also if a fault has skewed it. */
 void handle_adjtimex(Thread *thread) {
-  long address = argument(thread, thread->registers.orig_rax == SYS_clock_adjtime);
+  long address = argument(thread, thread->registers.call == SYS_clock_adjtime);
   struct timex state;
   if (!peek(thread, address, &state, sizeof state)) return answer(thread, -EFAULT);
   if (state.modes != 0 && state.modes != ADJ_OFFSET_SS_READ)
@@ -92,7 +92,7 @@ void handle_time(Thread *thread) {
 }
 
 void handle_nanosleep(Thread *thread) {
-  bool has_clock = thread->registers.orig_rax == SYS_clock_nanosleep;
+  bool has_clock = thread->registers.call == SYS_clock_nanosleep;
   bool is_absolute = has_clock && argument(thread, 1) & TIMER_ABSTIME;
   long address = argument(thread, has_clock ? 2 : 0), time = read_duration(thread, address, 1);
   struct timespec given;

@@ -147,7 +147,7 @@ void handle_alarm(Thread *thread) {
 }
 
 void handle_itimer(Thread *thread) {
-  bool sets = thread->registers.orig_rax == SYS_setitimer;
+  bool sets = thread->registers.call == SYS_setitimer;
   struct itimerval given = {0};
   if (sets) peek(thread, argument(thread, 1), &given, sizeof given);
   /* The kernel reports the error. */
@@ -205,7 +205,7 @@ static long read_overrun(const Timer *timer) {
 }
 
 void handle_timer_time(Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   Timer *timer = find_timer(thread->process, POSIX_TIMER, (int)argument(thread, 0));
   if (!timer) answer(thread, -EINVAL);
   else if (call == SYS_timer_getoverrun) answer(thread, read_overrun(timer));
@@ -233,7 +233,7 @@ bool has_eventfd_semaphores;
 
 void handle_eventfd(Thread *thread) {
   has_eventfd_semaphores |=
-      thread->registers.orig_rax == SYS_eventfd2 && argument(thread, 1) & EFD_SEMAPHORE;
+      thread->registers.call == SYS_eventfd2 && argument(thread, 1) & EFD_SEMAPHORE;
   create_eventfd(thread, thread->registers);
 }
 
@@ -243,7 +243,7 @@ void handle_eventfd(Thread *thread) {
  */
 void handle_timerfd_create(Thread *thread) {
   Registers registers = thread->registers;
-  registers.orig_rax = SYS_eventfd2;
+  registers.call = SYS_eventfd2;
   set_argument(&registers, 0, 0);
   long fd = create_eventfd(thread, registers);
   if (fd < 0) return;
@@ -265,7 +265,7 @@ void handle_timerfd_time(Thread *thread) {
   int fd = argument(thread, 0);
   Timer *timer = find_timer(thread->process, TIMERFD, find_eventfd_id(thread->process, fd));
   if (!timer) return; /* The kernel reports the error. */
-  bool sets = thread->registers.orig_rax == SYS_timerfd_settime;
+  bool sets = thread->registers.call == SYS_timerfd_settime;
   if (sets) {
     timer->process = thread->process;
     timer->fd = fd;

@@ -5,20 +5,13 @@
 #include "supervisor.h"
 #include <sys/uio.h>
 
-#define SYSCALL_INSTRUCTION_SIZE 2
-
-static unsigned long long *argument_register(Registers *r, int index) {
-  unsigned long long *in_order[] = {&r->rdi, &r->rsi, &r->rdx, &r->r10, &r->r8, &r->r9};
-  return in_order[index];
-}
-
 /* Returns an argument of the thread's system call. The first has index 0. */
 long argument(const Thread *thread, int index) {
-  return *argument_register((Registers *)&thread->registers, index);
+  return *locate_argument((Registers *)&thread->registers, index);
 }
 
 void set_argument(Registers *registers, int index, long value) {
-  *argument_register(registers, index) = value;
+  *locate_argument(registers, index) = value;
 }
 
 bool peek(const Thread *thread, long address, void *data, size_t size) {
@@ -35,6 +28,18 @@ bool poke(const Thread *thread, long address, const void *data, size_t size) {
 void poke_zeros(const Thread *thread, long address, size_t size) {
   static const char zeros[256];
   if (address) poke(thread, address, zeros, size);
+}
+
+/* Changes the start of an instruction, also in read-only memory, unless the program has done so. */
+void replace_opcode(const Thread *thread, long address, Opcode before, Opcode after) {
+  /* An aligned word never reaches into the next page. */
+  long start = address & -sizeof(long);
+  errno = 0;
+  long word = ptrace(PTRACE_PEEKTEXT, thread->tid, start, 0);
+  char *opcode = (char *)&word + (address - start);
+  if (errno || address % sizeof before != 0 || memcmp(opcode, &before, sizeof before)) return;
+  memcpy(opcode, &after, sizeof after);
+  ptrace(PTRACE_POKETEXT, thread->tid, start, word);
 }
 
 /*
@@ -59,9 +64,9 @@ int borrow(const Process *process, int fd) {
  */
 void answer(Thread *thread, long result) {
   Registers registers = thread->registers;
-  registers.orig_rax = -1;
-  registers.rax = result;
-  ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
+  registers.call = -1;
+  registers.result = result;
+  write_registers(thread->tid, &registers);
 }
 
 /*
@@ -69,27 +74,27 @@ void answer(Thread *thread, long result) {
  * not sleep.
  */
 long run_call(Thread *thread, Registers registers) {
-  ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
+  write_registers(thread->tid, &registers);
   ptrace(PTRACE_SYSCALL, thread->tid, 0, 0);
   await_stop(thread);
-  if (ptrace(PTRACE_GETREGS, thread->tid, 0, &registers)) return -ESRCH;
+  if (!read_registers(thread->tid, &registers)) return -ESRCH;
   /*
-   * The program expects its own arguments back. `orig_rax` stays, so that the kernel can restart
+   * The program expects its own arguments back. `call` stays, so that the kernel can restart
    * the call after a signal.
    */
   Registers restored = thread->registers;
-  restored.rax = registers.rax;
-  ptrace(PTRACE_SETREGS, thread->tid, 0, &restored);
-  return registers.rax;
+  restored.result = registers.result;
+  write_registers(thread->tid, &restored);
+  return registers.result;
 }
 
 /* Lets the thread make its call again when it continues, after the handlers of pending signals. */
 void repeat_call(Thread *thread) {
   Registers registers = thread->registers;
-  registers.rax = registers.orig_rax;
-  registers.orig_rax = -1;
-  registers.rip -= SYSCALL_INSTRUCTION_SIZE;
-  ptrace(PTRACE_SETREGS, thread->tid, 0, &registers);
+  registers.next_call = registers.call;
+  registers.call = -1;
+  registers.pc -= CALL_INSTRUCTION_SIZE;
+  write_registers(thread->tid, &registers);
 }
 
 /*
@@ -103,9 +108,8 @@ bool rewind_call(Thread *thread) {
   int status = await_stop(thread);
   if (status >> 16 == PTRACE_EVENT_SECCOMP) {
     Registers again;
-    ptrace(PTRACE_GETREGS, thread->tid, 0, &again);
-    if (again.orig_rax == thread->registers.orig_rax && again.rip == thread->registers.rip)
-      return true;
+    read_registers(thread->tid, &again);
+    if (again.call == thread->registers.call && again.pc == thread->registers.pc) return true;
     give_up(thread, "has overwritten the instruction of a system call during that call");
     return false;
   }

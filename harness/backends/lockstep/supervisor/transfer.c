@@ -33,7 +33,7 @@ bool is_on_file(const Thread *thread) {
 }
 
 static int message_flags(const Thread *thread) {
-  switch (thread->registers.orig_rax) {
+  switch (thread->registers.call) {
   case SYS_recvfrom:
   case SYS_recvmmsg:
   case SYS_sendmmsg:
@@ -119,7 +119,7 @@ static void read_random_device(Thread *thread) {
  * no control message.
  */
 static bool is_plain(const Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   if (call == SYS_sendto || call == SYS_recvfrom) return argument(thread, 4) == 0;
   if (call != SYS_sendmsg && call != SYS_recvmsg)
     return call != SYS_recvmmsg && call != SYS_sendmmsg;
@@ -150,7 +150,7 @@ static void read_in_parts(Thread *thread, const Target *target) {
   bool is_over = size == 0 || (size_t)size == missing;
   if (!is_over && wait_for_target(thread, target, POLLIN) == HELD) return;
   if (!is_over && thread->written == 0) return;
-  if (thread->registers.orig_rax == SYS_recvmsg)
+  if (thread->registers.call == SYS_recvmsg)
     poke_zeros(thread, argument(thread, 1) + offsetof(struct msghdr, msg_flags), sizeof(int));
   answer(thread, thread->written);
 }
@@ -171,7 +171,7 @@ static void read_from(Thread *thread, const Target *target) {
       wait_for_target(thread, target, POLLIN);
     return;
   }
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   if (call == SYS_recvmsg || call == SYS_recvmmsg) receive_with_control(thread);
 }
 
@@ -252,7 +252,7 @@ static void write_to(Thread *thread, const Target *target) {
     return;
   if (!may_block(thread, target)) return;
   /* A batch sends as many messages as fit. */
-  size_t size = thread->registers.orig_rax == SYS_sendmmsg ? 0 : measure_buffers(thread);
+  size_t size = thread->registers.call == SYS_sendmmsg ? 0 : measure_buffers(thread);
   if (size > PIPE_BUF && is_plain(thread)) return write_in_parts(thread, target, size);
   /*
    * `poll` cannot tell whether a long message fits, or whether the receiver of a datagram has room.

@@ -3,7 +3,6 @@
 #include "jails.h"
 #include <stdarg.h>
 #include <sys/personality.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 
 Tree *trees;
@@ -35,7 +34,7 @@ void reset_process(void) {
   set_soft_limit(RLIMIT_CORE, 0);
   setsid();
   if (personality(ADDR_NO_RANDOMIZE) < 0) fail("cannot switch off address randomization");
-  if (prctl(PR_SET_TSC, PR_TSC_SIGSEGV)) fail("cannot trap RDTSC");
+  trap_counter();
 }
 
 /* Called in a child of `fork_into`. It stops first, so that the supervisor can set its options. */

@@ -39,7 +39,7 @@ static void count_step(Thread *thread, const char *name) {
   thread->file_calls = 0;
   thread->jitter = next_random(&schedule_random);
   steps++;
-  long step[] = {now(), thread->tid, thread->registers.orig_rax};
+  long step[] = {now(), thread->tid, thread->registers.call};
   add_to_digest(step, sizeof step);
   if (trace)
     fprintf(trace, "%ld %d %d %s %016lx\n", now(), thread->process->tree->id, thread->tid, name,
@@ -49,12 +49,12 @@ static void count_step(Thread *thread, const char *name) {
 static void run_handler(Thread *thread) {
   thread->is_in_call = false;
   stamp_files(thread);
-  handle_with_faults(thread, find_call(thread->registers.orig_rax)->handle);
+  handle_with_faults(thread, find_call(thread->registers.call)->handle);
 }
 
 /* Returns whether the call counts as a step. */
 static bool enter_call(Thread *thread) {
-  const Call *call = find_call(thread->registers.orig_rax);
+  const Call *call = find_call(thread->registers.call);
   bool is_step = !call->is_file_call || !call->is_file_call(thread) ||
                  ++thread->file_calls > MAX_FILE_CALLS_PER_STEP;
   if (is_step) count_step(thread, call->name ?: "other");
@@ -82,8 +82,8 @@ static void adopt_child(Thread *parent, bool is_vfork) {
 
 /* Returns whether the signal counts as a step. */
 static bool receive_signal(Thread *thread, int signal) {
-  if (signal == SIGSEGV && emulate_rdtsc(thread)) {
-    count_step(thread, "rdtsc");
+  if (signal == COUNTER_SIGNAL && emulate_counter(thread)) {
+    count_step(thread, "counter");
     return true;
   }
   if (signal == SIGSYS && was_refused(thread)) return enter_call(thread);
@@ -115,18 +115,24 @@ static void read_shared_clock(Thread *thread) {
   else give_up(thread, "has overwritten the memory that holds the virtual clock");
 }
 
+static int continue_thread(Thread *thread) {
+  int status = leave_loop_address(thread);
+  if (status) return status;
+  thread->runs_freely = true;
+  ptrace(PTRACE_CONT, thread->tid, 0, thread->signal);
+  thread->signal = 0;
+  return await_stop(thread);
+}
+
 /* Lets the thread run to its next stop. Returns whether it has taken a step. */
 static bool resume(Thread *thread) {
   avoid_dead_ends(thread);
   *shared_clock = *clock_page;
   forget_target();
-  thread->runs_freely = true;
   int status;
   /* A probe without a pause must not even end the turn, or it would change the run. */
   do {
-    ptrace(PTRACE_CONT, thread->tid, 0, thread->signal);
-    thread->signal = 0;
-    status = await_stop(thread);
+    status = continue_thread(thread);
     if (thread->process->is_restored) status = pass_memory_calls(thread, status);
   } while (meet_probe(thread, status) && !thread->pause.is_due);
   thread->runs_freely = false;
@@ -134,7 +140,7 @@ static bool resume(Thread *thread) {
   read_shared_clock(thread);
   check_missed_tick(thread);
   if (thread->state == DEAD) return false;
-  ptrace(PTRACE_GETREGS, thread->tid, 0, &thread->registers);
+  read_registers(thread->tid, &thread->registers);
   if (thread->pause.is_due) {
     count_step(thread, "pause");
     begin_pause(thread);
@@ -170,7 +176,7 @@ void take_turn(Thread *thread) {
     if (thread->state != RUNNABLE) break;
   }
   forget_target();
-  bool took_process_along = thread->state == DEAD &&
-                            (thread->registers.orig_rax != SYS_exit || !has_other_threads(thread));
+  bool took_process_along =
+      thread->state == DEAD && (thread->registers.call != SYS_exit || !has_other_threads(thread));
   if (took_process_along) await_end(thread->process);
 }

@@ -33,7 +33,7 @@ void handle_keepcaps(Thread *thread) {
 }
 
 static Ids *find_ids(Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   bool is_about_group = call == SYS_getgid || call == SYS_getegid || call == SYS_getresgid ||
                         call == SYS_setgid || call == SYS_setregid || call == SYS_setresgid;
   return is_about_group ? &thread->identity.group : &thread->identity.user;
@@ -41,7 +41,7 @@ static Ids *find_ids(Thread *thread) {
 
 void handle_get_id(Thread *thread) {
   if (!has_jail(thread)) return;
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   Ids ids = *find_ids(thread);
   if (call == SYS_getuid || call == SYS_getgid) return answer(thread, ids.real);
   if (call == SYS_geteuid || call == SYS_getegid) return answer(thread, ids.effective);
@@ -53,7 +53,7 @@ void handle_get_id(Thread *thread) {
 
 /* Returns the IDs that the call asks for. */
 static Ids read_wanted_ids(const Thread *thread, Ids old) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   Ids wanted = {argument(thread, 0), argument(thread, 1), argument(thread, 2)};
   if (call == SYS_setuid || call == SYS_setgid) {
     uid_t others = is_privileged(&thread->identity) ? wanted.real : UNCHANGED;
@@ -114,7 +114,7 @@ static bool may_give_away(const Identity *identity, uid_t user, gid_t group) {
 }
 
 static int open_changed_file(const Thread *thread) {
-  long call = thread->registers.orig_rax;
+  long call = thread->registers.call;
   if (call == SYS_fchown) return borrow(thread->process, argument(thread, 0));
   bool is_at = call == SYS_fchownat;
   bool follows = is_at ? !(argument(thread, 4) & AT_SYMLINK_NOFOLLOW) : call == SYS_chown;
@@ -124,7 +124,7 @@ static int open_changed_file(const Thread *thread) {
 /* The kernel still reports a missing file. */
 void handle_chown(Thread *thread) {
   if (!has_jail(thread)) return;
-  int first = thread->registers.orig_rax == SYS_fchownat ? 2 : 1;
+  int first = thread->registers.call == SYS_fchownat ? 2 : 1;
   uid_t user = argument(thread, first), group = argument(thread, first + 1);
   Registers registers = thread->registers;
   set_argument(&registers, first, -1);

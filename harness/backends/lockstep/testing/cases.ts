@@ -9,30 +9,37 @@ import { runSupervised, SANITIZERS, type SupervisedOptions } from './supervised.
 const FOLDER = join(import.meta.dirname, 'cases')
 const FLAGS = ['-pthread', '-Wall', '-Werror', '-Wno-unused-result', '-U_FORTIFY_SOURCE']
 
-/** The text of each file in `cases/`, by its name. */
-export const caseSources: ReadonlyMap<string, string> = new Map(
-  readdirSync(FOLDER).map((name) => [name, readFileSync(join(FOLDER, name), 'utf8')]),
-)
+const readSources = (processor: string): ReadonlyMap<string, string> =>
+  new Map(
+    readdirSync(FOLDER)
+      .filter((name) => name !== 'arm64.c' || processor === 'arm64')
+      .map((name) => [name, readFileSync(join(FOLDER, name), 'utf8')]),
+  )
+
+/** The text of each file in `cases/` that is for this processor, by its name. */
+export const caseSources = readSources(process.arch)
 
 let built: Promise<string> | undefined
 
 /** Returns the path of the program. Test files in other processes share it through the cache. */
 export const ensureCases = (): Promise<string> => {
-  built ??= build()
+  built ??= buildCases(process.arch, 'cc')
   return built
 }
 
-const build = async (): Promise<string> => {
+/** Builds the program into the cache, unless it is there. The compiler may be one for another processor. */
+export const buildCases = async (processor: string, compiler: string): Promise<string> => {
+  const sources = readSources(processor)
   const digest = createHash('sha256')
-    .update([...caseSources.values()].join(''))
+    .update([...sources.values()].join(''))
     .digest('hex')
   const folder = join(cacheFolder('lockstep'), `cases-${digest.slice(0, 16)}`)
   const program = join(folder, 'cases')
   if (existsSync(program)) return program
   mkdirSync(folder, { recursive: true })
-  const files = [...caseSources.keys()].filter((name) => !name.endsWith('.h'))
+  const files = [...sources.keys()].filter((name) => !name.endsWith('.h'))
   const unfinished = `${program}.${process.pid}`
-  await execa('cc', [...FLAGS, '-o', unfinished, ...files, '-lstdc++', '-lrt'], { cwd: FOLDER })
+  await execa(compiler, [...FLAGS, '-o', unfinished, ...files, '-lstdc++', '-lrt'], { cwd: FOLDER })
   renameSync(unfinished, program)
   return program
 }

@@ -17,7 +17,14 @@ const SYSTEM_FOLDERS = ['/bin', '/etc', '/lib', '/lib64', '/opt', '/sbin', '/usr
 )
 const ENV = { PATH: '/usr/local/bin:/usr/bin:/bin', LD_PRELOAD: '/dev/.preload.so' }
 
-export const SANITIZERS = ['-g', '-fsanitize=address,undefined', '-fno-sanitize-recover=all']
+/** On arm64, the AddressSanitizer of GCC 12 is slow to start and to end: it adds 17 s to each run in an emulator. */
+export const listSanitizers = (processor: string): readonly string[] => [
+  '-g',
+  processor === 'arm64' ? '-fsanitize=undefined' : '-fsanitize=address,undefined',
+  '-fno-sanitize-recover=all',
+]
+
+export const SANITIZERS = listSanitizers(process.arch)
 
 export interface SupervisedOptions extends Partial<Omit<TreeSpec, 'argv'>> {
   /** Replaces the supervisor, for example with a script that starts it. */

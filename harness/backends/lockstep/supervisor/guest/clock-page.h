@@ -3,12 +3,11 @@
  * clock, which all processes share.
  */
 #pragma once
+#include "../processor.h"
 #include <time.h>
 
 #define SECOND 1000000000L
 
-/* Sanitizers allow mappings only in this part of the address space. */
-#define VDSO_ADDRESS 0x7f0000000000L
 #define VDSO_SIZE 0x2000
 #define CLOCK_ADDRESS (VDSO_ADDRESS + 0x4000)
 

@@ -3,16 +3,12 @@
  * uses the instructions RDSEED and RDRAND, which the supervisor cannot trap. This replacement asks
  * the kernel, where the supervisor answers.
  */
-#include <sys/syscall.h>
+#include "../processor.h"
 
 unsigned random_device_value(void) __asm__("_ZNSt13random_device9_M_getvalEv");
 
 unsigned random_device_value(void) {
   unsigned value = 0;
-  long call = SYS_getrandom;
-  __asm__ volatile("syscall"
-                   : "+a"(call)
-                   : "D"(&value), "S"(sizeof value), "d"(0)
-                   : "rcx", "r11", "memory");
+  make_call(SYS_getrandom, (long)&value, sizeof value, 0);
   return value;
 }

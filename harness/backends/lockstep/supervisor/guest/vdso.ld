@@ -10,6 +10,3 @@ SECTIONS {
   .text : { *(.text*) *(.rodata*) } :all
   /DISCARD/ : { *(.note*) *(.eh_frame*) }
 }
-VERSION {
-  LINUX_2.6 { global: __vdso_*; local: *; };
-}

@@ -71,8 +71,8 @@ void doubt_content(int fd) {
   if (file) file->changed = (struct timespec){0};
 }
 
-/* The filter traps only shared mappings. */
-void handle_mmap(Thread *thread) {
+/* Call this before a thread maps a file as shared. */
+void doubt_mapped_content(const Thread *thread) {
   if (known.files.count == 0) return;
   int copy = borrow(thread->process, argument(thread, 4));
   doubt_content(copy);

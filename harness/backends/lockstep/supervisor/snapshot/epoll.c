@@ -7,7 +7,7 @@
 #include <sys/epoll.h>
 
 /* As many fit into a script. */
-#define MAX_READY 300
+#define MAX_READY (3600 / sizeof(struct epoll_event))
 
 void save_interests(Object *epoll, const char *info) {
   for (const char *line = info; (line = find_line(line, "tfd:")); line++) {
@@ -93,7 +93,7 @@ static void queue_ready(Script *script, const Object *epoll) {
 static int take_events(Script *script, const Object *epoll, struct epoll_event events[MAX_READY]) {
   run_script(script);
   long address = add_data(script, NULL, MAX_READY * sizeof *events);
-  CALL(script, epoll_wait, epoll->holder_fd, address, MAX_READY, 0);
+  CALL(script, epoll_pwait, epoll->holder_fd, address, MAX_READY, 0);
   int count = run_script(script);
   read_result(script, address, events, MAX_READY * sizeof *events);
   return count;

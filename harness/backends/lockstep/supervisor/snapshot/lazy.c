@@ -5,7 +5,6 @@
  * scheduler never learns of these stops.
  */
 #include "snapshot.h"
-#include <stddef.h>
 
 typedef struct {
   long start, end;
@@ -78,11 +77,13 @@ static bool fill_exactly(const Bytes *parts, Range whole) {
   return whole.start == whole.end;
 }
 
-static void prepare_call(Thread *thread, const Registers *call) {
-  bool remaps = call->orig_rax == SYS_mremap;
-  bool drops =
-      !remaps && ((int)call->rdx == MADV_DONTNEED || (int)call->rdx == MADV_DONTNEED_LOCKED);
-  Range wanted = {call->rdi, (call->rdi + call->rsi + PAGE - 1) & -PAGE};
+static void prepare_call(Thread *thread, Registers *call) {
+  long start = *locate_argument(call, 0);
+  size_t size = *locate_argument(call, 1);
+  int advice = *locate_argument(call, 2);
+  bool remaps = call->call == SYS_mremap;
+  bool drops = !remaps && (advice == MADV_DONTNEED || advice == MADV_DONTNEED_LOCKED);
+  Range wanted = {start, (start + size + PAGE - 1) & -PAGE};
   const Bytes *known = &thread->process->lazy_ranges;
   /* The list may be out of date, but only by having too much. */
   if (wanted.start % PAGE != 0 || (!remaps && known->data && !overlaps(known, wanted))) return;
@@ -103,10 +104,10 @@ static void prepare_call(Thread *thread, const Registers *call) {
 /* Takes the status of a restored process's thread, and returns that of its first real stop. */
 int pass_memory_calls(Thread *thread, int status) {
   while (status >> 16 == PTRACE_EVENT_SECCOMP) {
-    long number = ptrace(PTRACE_PEEKUSER, thread->tid, offsetof(Registers, orig_rax), 0);
+    long number = read_call(thread->tid);
     if (number != SYS_madvise && number != SYS_mremap) break;
     Registers call;
-    ptrace(PTRACE_GETREGS, thread->tid, 0, &call);
+    read_registers(thread->tid, &call);
     prepare_call(thread, &call);
     ptrace(PTRACE_CONT, thread->tid, 0, 0);
     status = await_stop(thread);

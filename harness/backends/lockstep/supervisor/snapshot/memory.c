@@ -168,8 +168,9 @@ void save_memory(Memory *memory, const Process *process) {
  */
 void clear_memory(pid_t pid, const Memory *memory) {
   Registers start;
-  ptrace(PTRACE_GETREGS, pid, 0, &start);
-  Script script = {pid, start.rip & -PAGE, start.rsp - PAGE, PAGE};
+  read_registers(pid, &start);
+  reset_processor(pid);
+  Script script = {pid, start.pc & -PAGE, start.sp - PAGE, PAGE};
   install_interpreter(pid, script.interpreter);
   CALL(&script, mmap, WORK_ADDRESS, WORK_SIZE, PROT_READ | PROT_WRITE | PROT_EXEC,
        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED_NOREPLACE, -1);

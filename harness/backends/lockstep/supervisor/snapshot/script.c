@@ -13,20 +13,6 @@ typedef struct {
   long number, arguments[6];
 } ScriptCall;
 
-/* Makes the %rbp calls at %rbx, until one fails. The last result is in %r12. */
-extern const char interpreter[], interpreter_end[];
-__asm__(".pushsection .rodata\n"
-        "interpreter:\n"
-        "0: dec %rbp; js 1f\n"
-        "mov (%rbx), %rax; mov 8(%rbx), %rdi; mov 16(%rbx), %rsi; mov 24(%rbx), %rdx\n"
-        "mov 32(%rbx), %r10; mov 40(%rbx), %r8; mov 48(%rbx), %r9\n"
-        "syscall\n"
-        "mov %rax, %r12; cmp $-4096, %rax; ja 1f\n"
-        "add $56, %rbx; jmp 0b\n"
-        "1: mov $24, %eax; syscall\n"
-        "interpreter_end:\n"
-        ".popsection");
-
 int open_proc(pid_t pid, const char *name, int flags) {
   char path[64];
   snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
@@ -115,13 +101,6 @@ uint64_t block_signals(pid_t tid) {
   return mask;
 }
 
-/* Call this after a script. With `orig_rax` set, the thread stands at the entry of that call. */
-void place_thread(pid_t tid, const Registers *registers, uint64_t mask) {
-  if (ptrace(PTRACE_SETREGS, tid, 0, registers) ||
-      ptrace(PTRACE_SETSIGMASK, tid, sizeof mask, &mask))
-    fail("cannot set the registers of thread %d", tid);
-}
-
 static long run_here(const Script *script, const ScriptCall *calls, size_t count, long *last) {
   long result = 0;
   memcpy((void *)script->area, script->data.data, script->data.size);
@@ -138,14 +117,14 @@ static long run_there(const Script *script, const ScriptCall *calls, size_t coun
   long end = script->area + script->data.size;
   Registers registers;
   if (!poke(&(Thread){.tid = tid}, script->area, script->data.data, script->data.size) ||
-      ptrace(PTRACE_GETREGS, tid, 0, &registers))
+      !read_registers(tid, &registers))
     fail("cannot write to thread %d", tid);
-  registers.rip = script->interpreter;
-  registers.orig_rax = -1;
-  registers.rbx = end - count * sizeof *calls;
-  registers.rbp = count;
-  registers.r12 = 0;
-  ptrace(PTRACE_SETREGS, tid, 0, &registers);
+  registers.pc = script->interpreter;
+  registers.call = -1;
+  registers.script_calls = end - count * sizeof *calls;
+  registers.script_count = count;
+  registers.script_result = script->first_result;
+  write_registers(tid, &registers);
   bool has_taken_stop = false;
   for (bool is_done = false; !is_done;) {
     ptrace(PTRACE_CONT, tid, 0, 0);
@@ -154,14 +133,26 @@ static long run_there(const Script *script, const ScriptCall *calls, size_t coun
     if (!event && WSTOPSIG(status) != SIGSTOP)
       fail("thread %d got signal %d in a script", tid, WSTOPSIG(status));
     has_taken_stop |= !event;
-    ptrace(PTRACE_GETREGS, tid, 0, &registers);
-    is_done = event == PTRACE_EVENT_SECCOMP && registers.orig_rax == SYS_sched_yield;
+    read_registers(tid, &registers);
+    is_done = event == PTRACE_EVENT_SECCOMP && registers.call == SYS_sched_yield;
   }
   /* No mask blocks this signal. */
   if (has_taken_stop) kill(tid, SIGSTOP);
-  size_t left = (end - registers.rbx) / sizeof *calls;
+  size_t left = (end - registers.script_calls) / sizeof *calls;
   if (left > 0 && left <= count) *last = calls[count - left].number;
-  return registers.r12;
+  return registers.script_result;
+}
+
+/* Call this after a script. With `call` set, the thread stands at the entry of that call. */
+void place_thread(pid_t tid, const Registers *registers, uint64_t mask) {
+  /* The kernel has copied the argument of the script's last call, so that call must come again. */
+  if (RESTARTS_FROM_COPY && registers->call >= 0) {
+    Script empty = start_script(tid);
+    empty.first_result = *locate_argument((Registers *)registers, 0);
+    run_there(&empty, NULL, 0, NULL);
+  }
+  if (!write_registers(tid, registers) || ptrace(PTRACE_SETSIGMASK, tid, sizeof mask, &mask))
+    fail("cannot set the registers of thread %d", tid);
 }
 
 static long execute(Script *script, long *last) {

@@ -74,6 +74,7 @@ typedef struct {
   pid_t tid; /* 0 for the supervisor itself */
   long interpreter, area, capacity;
   Bytes data, calls;
+  long first_result; /* what `script_result` holds before the first call */
 } Script;
 
 Script start_script(pid_t tid);
@@ -286,8 +287,8 @@ typedef struct {
 typedef struct {
   pid_t tid, inner_tid;
   Registers registers;
-  Bytes vectors; /* the other registers */
-  long debug_registers[8];
+  LIST(Bytes) other_registers; /* for each of OTHER_REGISTER_SETS */
+  Spin spin;
   uint64_t mask;
   Signals signals;
   ThreadSettings asked;

@@ -174,13 +174,13 @@ static void spawn_first(const SavedProcess *saved, int channel) {
 /* Ends a process that `clone_as` has just created. Its parent can then wait for it. */
 static void end_child(pid_t pid, int status) {
   Registers registers;
-  ptrace(PTRACE_GETREGS, pid, 0, &registers);
+  read_registers(pid, &registers);
   /* It stands behind the instruction of a system call. */
-  registers.rip -= 2;
-  registers.rax = SYS_exit_group;
-  registers.orig_rax = -1;
-  registers.rdi = WEXITSTATUS(status);
-  ptrace(PTRACE_SETREGS, pid, 0, &registers);
+  registers.pc -= CALL_INSTRUCTION_SIZE;
+  registers.next_call = SYS_exit_group;
+  registers.call = -1;
+  set_argument(&registers, 0, WEXITSTATUS(status));
+  write_registers(pid, &registers);
   if (WIFEXITED(status)) ptrace(PTRACE_CONT, pid, 0, 0);
   else kill(pid, SIGKILL);
   TEMP_FAILURE_RETRY(waitpid(pid, NULL, __WALL));

@@ -75,7 +75,7 @@ void restore_table(pid_t pid, const Table *table) {
   for (int i = table->count; i-- > 0;) {
     const Slot *slot = &table->items[i];
     if (slot->fd != i) {
-      CALL(&script, dup2, i, slot->fd);
+      CALL(&script, dup3, i, slot->fd);
       CALL(&script, close, i);
     }
     if (slot->closes_on_exec) CALL(&script, fcntl, slot->fd, F_SETFD, FD_CLOEXEC);

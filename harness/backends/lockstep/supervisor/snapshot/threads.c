@@ -6,10 +6,9 @@
 #include <sys/prctl.h>
 #include <sys/uio.h>
 
-#define MAX_VECTORS_SIZE (4 * PAGE)
-/* The results with which the kernel marks a call that it may restart. */
-#define FIRST_RESTART_CODE (-516)
-#define LAST_RESTART_CODE (-512)
+#define MAX_SET_SIZE (4 * PAGE)
+
+static const long register_sets[] = {OTHER_REGISTER_SETS};
 
 /* Returns the event of ptrace at which a thread stands, or 0 for a signal or the end of a call. */
 static int read_event(pid_t tid) {
@@ -24,11 +23,8 @@ static bool stands_plainly(const Thread *thread) {
   int event = read_event(thread->tid);
   if (event != 0) return event == PTRACE_EVENT_SECCOMP;
   Registers registers;
-  ptrace(PTRACE_GETREGS, thread->tid, 0, &registers);
-  long result = (long)registers.orig_rax < 0 ? 0 : (long)registers.rax;
-  bool was_interrupted =
-      result == -EINTR || (result >= FIRST_RESTART_CODE && result <= LAST_RESTART_CODE);
-  return !thread->is_in_call && !was_interrupted;
+  read_registers(thread->tid, &registers);
+  return !thread->is_in_call && !has_hidden_state(thread->tid, &registers);
 }
 
 /* A restored thread inherits these from the main thread. */
@@ -53,27 +49,25 @@ void check_thread(const Thread *thread) {
   if (has_own_rights(thread)) refuse("a thread has its own seccomp filter or rights");
 }
 
-static long locate_debug_register(int index) {
-  return offsetof(struct user, u_debugreg) + index * sizeof(long);
-}
-
 static void save_registers(SavedThread *saved) {
-  static char vectors[MAX_VECTORS_SIZE];
+  static char set[MAX_SET_SIZE];
   pid_t tid = saved->tid;
-  struct iovec place = {vectors, sizeof vectors};
-  if (ptrace(PTRACE_GETREGS, tid, 0, &saved->registers) ||
-      ptrace(PTRACE_GETREGSET, tid, NT_X86_XSTATE, &place))
-    fail("cannot read the registers of thread %d", tid);
-  if (read_event(tid) != PTRACE_EVENT_SECCOMP) saved->registers.orig_rax = -1;
-  saved->vectors = (Bytes){memcpy(allot(place.iov_len), vectors, place.iov_len), place.iov_len};
-  for (size_t i = 0; i < LENGTH(saved->debug_registers); i++)
-    saved->debug_registers[i] = ptrace(PTRACE_PEEKUSER, tid, locate_debug_register(i), 0);
+  if (!read_registers(tid, &saved->registers)) fail("cannot read the registers of thread %d", tid);
+  if (read_event(tid) != PTRACE_EVENT_SECCOMP) saved->registers.call = -1;
+  for (size_t i = 0; i < LENGTH(register_sets); i++) {
+    struct iovec place = {set, sizeof set};
+    if (ptrace(PTRACE_GETREGSET, tid, register_sets[i], &place))
+      fail("cannot read the registers of thread %d", tid);
+    *ADD(saved->other_registers) =
+        (Bytes){memcpy(allot(place.iov_len), set, place.iov_len), place.iov_len};
+  }
 }
 
 /* It leaves the thread ready for scripts. `place_thread` undoes that. */
 void save_thread(SavedThread *saved, const Thread *thread) {
   pid_t tid = saved->tid = thread->tid;
   saved->inner_tid = thread->inner_tid;
+  saved->spin = thread->spin;
   save_registers(saved);
   saved->mask = block_signals(tid);
   saved->nice = getpriority(PRIO_PROCESS, tid);
@@ -107,11 +101,11 @@ void restore_thread(const SavedThread *saved, pid_t inner_pid) {
   run_script(&script);
 
   if (getpriority(PRIO_PROCESS, tid) != saved->nice) setpriority(PRIO_PROCESS, tid, saved->nice);
-  if (ptrace(PTRACE_SETREGSET, tid, NT_X86_XSTATE,
-             &(struct iovec){saved->vectors.data, saved->vectors.size}))
-    fail("cannot set the registers of thread %d", tid);
-  /* Register 7 enables the first four. */
-  for (int i = 0; i < 8 && saved->debug_registers[7]; i++)
-    if (i < 4 || i == 7)
-      ptrace(PTRACE_POKEUSER, tid, locate_debug_register(i), saved->debug_registers[i]);
+  for (size_t i = 0; i < LENGTH(register_sets); i++) {
+    Bytes set = saved->other_registers.items[i];
+    if (ptrace(PTRACE_SETREGSET, tid, register_sets[i], &(struct iovec){set.data, set.size}))
+      fail("cannot set the registers of thread %d", tid);
+  }
+  const Spin *spin = &saved->spin;
+  if (spin->loop_count > 0) set_hardware_breakpoints(tid, spin->loops, spin->loop_count);
 }

@@ -26,6 +26,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "processor.h"
+
 #define MS 1000000L
 #define SECOND (1000 * MS)
 /* How long most cases wait, in ms. It is short, because the real kernel really waits. */
@@ -49,7 +51,7 @@ void add_case(const char *file, const char *name, Kind kind, void (*run)(void));
  * Makes exactly this system call, where libc might choose another. Returns a negative error number
  * on failure.
  */
-#define SYS(name, ...) with_errno(syscall(SYS_##name, ##__VA_ARGS__))
+#define SYS(name, ...) with_errno(make_call(SYS_##name, ##__VA_ARGS__))
 long with_errno(long result);
 
 #define CHECK(condition) check_equal(__FILE__, __LINE__, #condition, !!(condition), 1)

@@ -63,16 +63,17 @@ static bool confuses_listing(void) {
   return SYS(getdents64, open("/many", O_RDONLY), twice, 8192L) < 0;
 }
 
-/* The supervisor lets a thread run this code to install its handler of SIGSEGV again (rdtsc.c). */
+/* The supervisor lets a thread run this code to install a signal handler again (counter.c). */
 static bool hijacks_injected_call(void) {
-  static const char unshare_user[] = "\xb8\x10\x01\0\0\xbf\0\0\0\x10\x0f\x05\xb8\x66\0\0\0\x0f\x05";
-  char *vdso = (char *)0x7f0000000000L, before[64] = "", after[64] = "";
+  char *vdso = (char *)VDSO_ADDRESS, before[64] = "", after[64] = "";
   readlink("/proc/self/ns/user", before, sizeof before - 1);
   mprotect(vdso, 8192, PROT_READ | PROT_WRITE | PROT_EXEC);
-  memcpy(memmem(vdso, 8192, "\x0f\x05", 2), unshare_user, sizeof unshare_user);
-  catch_signal(SIGSEGV, 0);
-  block_signal(SIGSEGV);
-  __builtin_ia32_rdtsc();
+  memcpy(memmem(vdso, 8192, CALL_INSTRUCTION, sizeof CALL_INSTRUCTION - 1), UNSHARE_CODE,
+         sizeof UNSHARE_CODE);
+  __builtin___clear_cache(vdso, vdso + 8192);
+  catch_signal(COUNTER_SIGNAL, 0);
+  block_signal(COUNTER_SIGNAL);
+  read_counter();
   readlink("/proc/self/ns/user", after, sizeof after - 1);
   return strcmp(before, after);
 }

@@ -60,7 +60,7 @@ VIRTUAL_CASE(the_machine_is_idle_and_has_two_processors_and_8_gb) {
 }
 
 CASE(proc_has_the_flags_of_the_processor) {
-  EQUAL(system("grep -q 'flags.* sse2' /proc/cpuinfo"), 0);
+  EQUAL(system("grep -q '" COMMON_FEATURE "' /proc/cpuinfo"), 0);
 }
 
 /* Prints one line for each source that differs between two runs on a real machine. */
@@ -82,6 +82,6 @@ SOLO_CASE(print_sources_of_chance) {
   printf("%x\n", draw_from_random_device());
   fstat(open("/tmp/new", O_CREAT | O_WRONLY, 0600), &file);
   printf("%lu %ld\n", file.st_ino, file.st_mtim.tv_nsec);
-  printf("%d %p %p %llu\n", getpid(), (void *)&file, malloc(1), __builtin_ia32_rdtsc());
+  printf("%d %p %p %lu\n", getpid(), (void *)&file, malloc(1), read_counter());
   for (size_t i = 0; i < sizeof files / sizeof *files; i++) fputs(read_file(files[i]), stdout);
 }

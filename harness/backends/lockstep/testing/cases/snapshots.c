@@ -118,6 +118,19 @@ SOLO_CASE(saved_threads_and_signals) {
   signal(SIGUSR1, SIG_DFL);
 }
 
+/* The kernel restarts the read with the arguments that it has seen at the start of the call. */
+SOLO_CASE(saved_call_that_restarts) {
+  int ends[2];
+  pipe(ends);
+  catch_signal(SIGUSR1, SA_RESTART);
+  pid_t reader = CHILD(expect_text(ends[0], "a"); EQUAL(caught, 1));
+  checkpoint();
+  kill(reader, SIGUSR1);
+  sleep_ms(BRIEF);
+  EQUAL(write(ends[1], "a", 1), 1);
+  EQUAL(reap(reader), 0);
+}
+
 static void report_family(void) {
   sleep(1);
   dprintf(1, "%d %d %d %d\n", getpid(), getppid(), getpgrp(), getsid(0));

@@ -1,9 +1,9 @@
 /* Programs that race, spin or run wild. */
 #include "cases.h"
 
+#define VDSO ((volatile long *)VDSO_ADDRESS)
 /* As in guest/clock-page.h. */
-#define VDSO ((volatile long *)0x7f0000000000L)
-#define CLOCK_PAGE ((volatile long *)0x7f0000004000L)
+#define CLOCK_PAGE ((volatile long *)(VDSO_ADDRESS + 0x4000))
 
 static char order[121];
 static volatile int length;

@@ -55,24 +55,23 @@ CASE(a_loop_that_reads_the_clock_lets_others_run) {
 }
 
 CASE(a_loop_that_reads_the_cycle_counter_lets_others_run) {
-  unsigned processor;
-  uint64_t first = __builtin_ia32_rdtsc();
+  uint64_t first = read_counter();
   start_thread(set_later);
-  while (!is_set) __builtin_ia32_rdtscp(&processor);
-  CHECK(__builtin_ia32_rdtsc() > first);
+  while (!is_set) read_counter_in_order();
+  CHECK(read_counter() > first);
 }
 
-CASE(the_cycle_counter_leaves_a_blocked_sigsegv_and_its_handler_alone) {
+CASE(the_cycle_counter_leaves_its_blocked_signal_and_its_handler_alone) {
   uint64_t before[4], after[4];
   sigset_t mask;
-  catch_signal(SIGSEGV, SA_RESTART);
-  block_signal(SIGSEGV);
-  EQUAL(SYS(rt_sigaction, SIGSEGV, NULL, before, 8L), 0);
-  CHECK(__builtin_ia32_rdtsc() > 0);
-  EQUAL(SYS(rt_sigaction, SIGSEGV, NULL, after, 8L), 0);
+  catch_signal(COUNTER_SIGNAL, SA_RESTART);
+  block_signal(COUNTER_SIGNAL);
+  EQUAL(SYS(rt_sigaction, COUNTER_SIGNAL, NULL, before, 8L), 0);
+  CHECK(read_counter() > 0);
+  EQUAL(SYS(rt_sigaction, COUNTER_SIGNAL, NULL, after, 8L), 0);
   CHECK(!memcmp(before, after, sizeof before));
   sigprocmask(SIG_BLOCK, NULL, &mask);
-  CHECK(sigismember(&mask, SIGSEGV) && !sigismember(&mask, SIGTERM));
+  CHECK(sigismember(&mask, COUNTER_SIGNAL) && !sigismember(&mask, SIGTERM));
 }
 
 CASE(processor_time_passes_in_a_loop_but_not_in_a_sleep) {
@@ -96,7 +95,7 @@ CASE(a_program_can_ask_how_good_its_clock_is) {
 }
 
 VIRTUAL_CASE(the_cycle_counter_counts_virtual_nanoseconds) {
-  CHECK(labs((long)__builtin_ia32_rdtsc() - read_ns(CLOCK_MONOTONIC)) < MS);
+  CHECK(labs((long)read_counter() - read_ns(CLOCK_MONOTONIC)) < MS);
 }
 
 VIRTUAL_CASE(the_run_begins_in_2030_and_no_tree_can_set_the_clock) {

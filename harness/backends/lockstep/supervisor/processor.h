@@ -1,0 +1,77 @@
+/*
+ * All that depends on the processor. For each one, `processors/` has a header with its registers
+ * and constants, the functions that are declared here, and the version of its vDSO's symbols.
+ *
+ * `Registers` has these fields on every processor. Some may share a register with an argument.
+ * - `pc` and `sp`;
+ * - `call`, the system call at which the thread stands, or -1;
+ * - `next_call`, the number that a call instruction reads, and `result`, which it writes;
+ * - `script_calls`, `script_count` and `script_result`, for the interpreter of snapshot/script.c.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <sys/syscall.h>
+#include <sys/types.h>
+
+#if defined(__x86_64__)
+#include "processors/x86-64.h"
+#elif defined(__aarch64__)
+#include "processors/arm64.h"
+#else
+#error "the supervisor needs x86-64 or arm64"
+#endif
+
+struct Thread;
+
+/* Registers. The functions that take a thread's ID return false if it is gone. */
+
+bool read_registers(pid_t tid, Registers *registers);
+bool write_registers(pid_t tid, const Registers *registers);
+/* Returns only `Registers.call`, which is faster. */
+long read_call(pid_t tid);
+unsigned long *locate_argument(Registers *registers, int index);
+
+/* What a program sees of the processor */
+
+/* Called in a new process tree before `execve`. */
+void trap_counter(void);
+/* Call this after each `execve`. It removes the randomness that the kernel has just set up. */
+void reset_processor(pid_t tid);
+/* Returns the value that a program gets for an entry of its auxiliary vector. */
+uint64_t hide_features(uint64_t type, uint64_t value);
+/* Prints the lines of /proc/cpuinfo that describe the model. `real` is the kernel's text. */
+void print_model(FILE *out, const char *real);
+/* These make new code raise COUNTER_SIGNAL where the processor cannot. The second runs a `mmap`. */
+void patch_program(const struct Thread *thread);
+void patch_library(struct Thread *thread);
+/* Returns whether a trapped instruction has raised COUNTER_SIGNAL, and then applies its effect. */
+bool emulate_instruction(const struct Thread *thread, Registers *registers, uint64_t counter);
+
+/* Single steps and hardware breakpoints */
+
+/* Whether a single step here stays in the program, and leaves no trace. */
+bool can_step(const struct Thread *thread, long address);
+/* Runs an instruction that would fail in a single step. Returns false for any other. */
+bool emulate_step(const struct Thread *thread, Registers *registers);
+/* Whether a thread has come back from the function that it was about to call. */
+bool has_returned(const Registers *at_call, const Registers *registers);
+/* Whether the instruction is atomic, or tells the processor that the thread is waiting. */
+bool synchronizes(const struct Thread *thread, long address);
+void set_hardware_breakpoints(pid_t tid, const long *addresses, int count);
+/*
+ * Call this before a thread continues from a hardware breakpoint, so that it does not stop there
+ * again. Returns 0, or the status of a stop that has come first.
+ */
+int pass_hardware_breakpoint(struct Thread *thread);
+
+/* Snapshots */
+
+/*
+ * Makes the `script_count` calls at `script_calls` until one fails, and then calls `sched_yield`.
+ * The last result is in `script_result`.
+ */
+extern const char interpreter[], interpreter_end[];
+/* Whether a thread that stands at no call's entry has state that a snapshot would lose. */
+bool has_hidden_state(pid_t tid, const Registers *registers);

@@ -1,0 +1,4 @@
+/* The version under which programs look for the symbols of the vDSO. */
+VERSION {
+  LINUX_2.6.39 { global: __kernel_*; local: *; };
+}

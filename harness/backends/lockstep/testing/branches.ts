@@ -1,0 +1,49 @@
+/** Runs that share a beginning and then part, for tests of snapshots. */
+import { expect, onTestFinished } from 'vitest'
+import { milliseconds } from '../../../base/clock.ts'
+import { Journal } from '../journal.ts'
+import type { Supervisor } from '../supervisor.ts'
+import { ensureCases } from './cases.ts'
+import { runSupervised, type SupervisedOptions } from './supervised.ts'
+
+const CHECKPOINT_NS = milliseconds(100)
+
+export const openJournal = (): Journal => {
+  const journal = new Journal()
+  onTestFinished(() => journal.close())
+  return journal
+}
+
+export interface BranchOptions extends SupervisedOptions {
+  readonly checkpointNs?: number
+  onCheckpoint?(supervisor: Supervisor): unknown
+}
+
+/** Runs a command that gets a line of input at the checkpoint. Runs with different lines part there. */
+export const runBranch = async (argv: readonly string[], line: string, options: BranchOptions) =>
+  runSupervised(argv, {
+    mounts: [[await ensureCases(), '/cases']],
+    onStart: (tree, supervisor, clock) =>
+      clock.after(options.checkpointNs ?? CHECKPOINT_NS, () => {
+        const pass = async () => {
+          supervisor.markReady()
+          await options.onCheckpoint?.(supervisor)
+          tree.write(Buffer.from(`${line}\n`))
+        }
+        void clock.standStill(pass())
+      }),
+    ...options,
+  })
+
+/** The second run takes a snapshot and goes on, and the last two start from it. */
+export const runBranches = async (argv: readonly string[], options: BranchOptions) => {
+  const journal = openJournal()
+  const results = []
+  for (const line of 'abcd') results.push(await runBranch(argv, line, { ...options, journal }))
+  expect(results[0]).toMatchObject({ errors: '', stuck: undefined, exit: 0 })
+  for (const result of results) expect(result).toEqual(results[0])
+  const { snapshots, restores, problems } = journal.counts
+  return { snapshots, restores, problems }
+}
+
+export const SHARED = { snapshots: 1, restores: 2, problems: [] }
