@@ -87,10 +87,10 @@ void check_progress(Thread *thread) {
     since.stop = -1;
     give_up(thread, "computed for %g s without a system call, so no other thread could run",
             (double)spin_limit / SECOND);
-  } else if (since.sleeping_ticks * TICK_US * MICROSECOND > spin_limit) {
+  } else if ((since.sleeping_ticks - 1) * TICK_US * MICROSECOND > spin_limit) {
     /*
      * No handled call sleeps in the kernel, but a slow network file system looks the same for a
-     * while.
+     * while. The first tick proves no duration, because the thread may have stopped just then.
      */
     since.stop = -1;
     read_text(text, sizeof text, "/proc/%d/syscall", thread->tid);
