@@ -1,5 +1,6 @@
 /** Lists the parts of `npm run acceptance`. Systems come from the catalog, so a new one needs a record. */
 import { findPlugInFile, loadPlugIns } from '../../harness/base/catalog.ts'
+import { arm64 } from './arm64/part.ts'
 import { deployments } from './deployments.ts'
 import { discoveryPages, listDiscoveryChecks } from './discoveries.ts'
 import { listKnownBugChecks } from './known-bugs.ts'
@@ -31,6 +32,7 @@ export const listParts = async (): Promise<readonly Part[]> =>
     deployments,
     defineOtherProjects(discoveryPages),
     otherSuites,
+    arm64,
     shop,
     plantedBugs('planted-bugs'),
     plantedBugs('blind-bugs'),

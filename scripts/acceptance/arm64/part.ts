@@ -1,0 +1,58 @@
+/** The tests of virtual time on arm64, in QEMU. No real processor of that kind, and so no Mac, takes part. */
+import { join } from 'node:path'
+import type { Part } from '../part.ts'
+import { digest, listSources, root } from '../sources.ts'
+
+const LOCKSTEP = join(root, 'harness/backends/lockstep')
+
+const listFiles = (...names: readonly string[]) => names.map((name) => `${name}.lockstep.test.ts`)
+
+/** These tests take minutes, because the supervisor steps through 20,000 instructions of each loop. */
+const LOOPS = 'would spin|a thread that loops'
+
+/**
+ * The arguments of `machine.ts`. The tests of disks and the hunts start thousands of processes, for logic that is the same on
+ * every processor. So only a sample of them runs here.
+ */
+const CHECKS = {
+  'system calls and isolation': [
+    'plain',
+    ...listFiles('calls', 'supervisor', 'clocks', 'isolation', 'program-sandbox'),
+    '-t',
+    `^(?!.*(${LOOPS}))`,
+  ],
+  loops: ['plain', ...listFiles('calls'), '-t', LOOPS],
+  snapshots: ['recent', ...listFiles('snapshots')],
+  'Go, Node, Python, Redis and etcd': ['plain', 'programs.acceptance.test.ts'],
+  'jails and networks': ['plain', ...listFiles('confinement', 'jail', 'network')],
+  'a sample of disks': ['plain', ...listFiles('disks'), '-t', 'sync: (rename|aio)'],
+  'a sample of probes': [
+    'plain',
+    ...listFiles('place-tables', 'preemption'),
+    '-t',
+    'place (in|has)|no place|has moved|(ids-go correct|spin-lock) survives',
+  ],
+}
+
+/** CI tests the shared code at every commit, but it never runs these files. */
+const SOURCES = listSources(LOCKSTEP).filter((file) => /arm64[^/\\]*$|processor\.h$/.test(file))
+
+export const arm64: Part = {
+  name: 'arm64',
+  runs: 'alone',
+  checks: Object.entries(CHECKS).map(([name, args]) => ({
+    name,
+    digest: digest(SOURCES, args),
+    run: async ({ exec }) => {
+      const script = join(import.meta.dirname, 'machine.ts')
+      const { exitCode, stdout } = await exec([
+        process.execPath,
+        '--import',
+        'tsx',
+        script,
+        ...args,
+      ])
+      return { passed: exitCode === 0, note: stdout.trim() }
+    },
+  })),
+}
