@@ -40,7 +40,8 @@ const listSources = (): readonly string[] =>
 const digestSources = (flags: readonly string[]): string =>
   listSources()
     .reduce((hash, file) => hash.update(readFileSync(file)), createHash('sha256'))
-    .update(flags.join(' '))
+    // Machines with different processors may share a home folder.
+    .update([process.arch, ...flags].join(' '))
     .digest('hex')
     .slice(0, 16)
 
