@@ -11,9 +11,9 @@ import { CrdtNode } from './node.ts'
 const LATEST = 'latest'
 
 /**
- * Each request carries the latest timestamp that the client has seen. So a new write wins over the writes that the client has
- * seen, even if its node has lost its disk. This also hides bugs in which a node forgets its clock, so hunts omit the timestamp in
- * half of their runs.
+ * The client sends the latest timestamp that it has seen with each request. Its node may have lost its disk, and a new
+ * write must still win over the writes that the client has seen. This token also repairs the clock of a node that has
+ * forgotten its timestamps by mistake, so hunts switch it off in half of their runs.
  */
 const openCrdt = (context: ClientContext): Promise<Client<CrdtCall>> => {
   const { session = new Map(), options } = context
