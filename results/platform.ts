@@ -23,21 +23,6 @@ export const isInside = (folder: string, path: string): boolean => {
 export const splitAtColons = (text: string): readonly string[] =>
   text.split(isWindows ? /(?<!^[a-z]):|:(?![\\/])/i : ':')
 
-/**
- * The path of a local file in a Linux container that has a copy of it. Only the paths of Windows change.
- * @example toContainerPath('C:\\shop\\app.js', true) // '/mnt/c/shop/app.js'
- */
-export const toContainerPath = (path: string, hasDrives = isWindows): string =>
-  hasDrives
-    ? path
-        .replaceAll('\\', '/')
-        .replace(/^([a-z]):(?=\/)/i, (_, drive: string) => `/mnt/${drive.toLowerCase()}`)
-    : path
-
-/** Rewrites a path of Windows so that it names the same file in such a container. Any other text stays as it is. */
-export const toPortablePath = (path: string): string =>
-  isWindows && /\\|^[a-z]:/i.test(path) ? `./${relativePath('.', path)}` : path
-
 const BUSY = ['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY']
 const BUSY_ATTEMPTS = 40
 const BUSY_PAUSE_MS = 25

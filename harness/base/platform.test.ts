@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa, execaSync } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
+import { toContainerPath } from './platform.ts'
 
 const root = join(import.meta.dirname, '../..')
 
@@ -50,4 +51,10 @@ test('on Windows, paths keep their backslashes and drive letters in commands and
       ['data', '/data'],
     ],
   })
+})
+
+test('a path of Windows gets a place in a Linux container, and other paths stay as they are', () => {
+  expect(toContainerPath('C:\\shop\\app.js', true)).toBe('/mnt/c/shop/app.js')
+  expect(toContainerPath('.\\app.js', true)).toBe('./app.js')
+  expect(toContainerPath('/Users/a\\b', false)).toBe('/Users/a\\b')
 })

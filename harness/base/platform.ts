@@ -17,7 +17,7 @@ import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:
 import { readFile } from 'node:fs/promises'
 import { basename, delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { isWindows } from '../../results/platform.ts'
+import { isWindows, relativePath } from '../../results/platform.ts'
 import { collectErrorMessages } from './errors.ts'
 
 /** Whether a process can be paused, and can be asked to end by a signal. */
@@ -185,6 +185,21 @@ export const isFile = (path: string): boolean => {
     return false
   }
 }
+
+/**
+ * The path of a local file in a Linux container that has a copy of it. Only the paths of Windows change.
+ * @example toContainerPath('C:\\shop\\app.js', true) // '/mnt/c/shop/app.js'
+ */
+export const toContainerPath = (path: string, hasDrives = isWindows): string =>
+  hasDrives
+    ? path
+        .replaceAll('\\', '/')
+        .replace(/^([a-z]):(?=\/)/i, (_, drive: string) => `/mnt/${drive.toLowerCase()}`)
+    : path
+
+/** Rewrites a path of Windows so that it names the same file in such a container. Any other text stays as it is. */
+export const toPortablePath = (path: string): string =>
+  isWindows && /\\|^[a-z]:/i.test(path) ? `./${relativePath('.', path)}` : path
 
 const WINDOWS_ENDINGS = ['.exe', '.com', '.cmd', '.bat']
 

@@ -2,14 +2,21 @@
 import { resolve } from 'node:path'
 import { omitUndefined } from '../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
-import { toContainerPath, toPortablePath, withForwardSlashes } from '../../results/platform.ts'
+import { withForwardSlashes } from '../../results/platform.ts'
 import { formatDuration } from '../../results/report/text.ts'
 import { mapPaths } from '../../results/user-system.ts'
 import type { RemoteWorkspace } from '../backends/backend.ts'
 import { backends } from '../backends/index.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { monotonicMs } from '../base/clock.ts'
-import { awaitEnd, forkHelper, type HelperProcess, killTree } from '../base/platform.ts'
+import {
+  awaitEnd,
+  forkHelper,
+  type HelperProcess,
+  killTree,
+  toContainerPath,
+  toPortablePath,
+} from '../base/platform.ts'
 import {
   type ExecutorOptions,
   failedResult,

@@ -128,9 +128,7 @@ test('workers with a different build, a different file or a full disk are report
       hasDisk && queue.startWorker('full', { cwd, env: { TMPDIR: full } }, ...SIM),
     ])
     const ci = startSchism(['ci', 'ci.json', '--queue', queue.address], here)
-    await ci.awaitText(
-      /worker other takes no runs: it has schism 0\.1\.0\+\w{8}, expected 0\.1\.0\+/,
-    )
+    await ci.awaitText(/worker other takes no runs: it has schism [\d.]+\+\w{8}, expected [\d.]+\+/)
     await ci.awaitText(/worker stale takes no runs: \.\/store.mjs has other content there/)
     if (hasDisk) await ci.awaitText(/worker full takes no runs: \S+ has less than 100 MB free/)
     await ci.awaitText(
