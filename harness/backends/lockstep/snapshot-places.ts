@@ -13,9 +13,12 @@ const BYTES_PER_CALL = 50_000
 /** After a refusal, the first snapshot is tried at this many later places. */
 const RETRIES = 8
 
-/** While a thread is about to run, the supervisor usually refuses. */
+/**
+ * While a thread is about to run, the supervisor usually refuses.
+ * Before any has run, the jails may be missing, which no restore can add.
+ */
 const isCalm = ({ batch, isRefused }: Step): boolean =>
-  batch !== undefined && batch.done.nextWake > batch.done.time && !isRefused
+  batch !== undefined && batch.done.steps > 0 && batch.done.nextWake > batch.done.time && !isRefused
 
 export class SnapshotPolicy {
   private readonly last: number
