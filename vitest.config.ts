@@ -106,7 +106,7 @@ const browser = {
 
 /** Vitest begins with the largest files. These take long for their size: if one began last, the others would wait for it. */
 const LONGEST = [
-  /\/(guides|shop|agreement)\.lockstep\.docker\.test/,
+  /\/(guides|shop|agreement|in-engine)\.lockstep\.docker\.test/,
   /\/(conformance|guide|random-schedules|hunt|queue\.redis|known-bug|versions|replay|ci)\.docker\.test/,
   /\/(programs|queue\.redis|campaign|exit-codes(\.redis)?|hunt\/memory|hunt\/determinism|transactional-store)\.test/,
 ]
