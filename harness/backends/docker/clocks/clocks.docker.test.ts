@@ -163,8 +163,17 @@ describe('the clocks of a docker cluster', () => {
   })
 
   it('jump in a paused node without resuming it', async () => {
-    await cluster.processes!.pause(['n1'])
-    await logDuration('install, paused', () => clocks().set(['n1'], { kind: 'jump', ms: FIRST }))
+    const pauseAndJump = async (): Promise<void> => {
+      await cluster.processes!.pause(['n1'])
+      await logDuration('install, paused', () => clocks().set(['n1'], { kind: 'jump', ms: FIRST }))
+    }
+    // The pause may catch a thread in the few bytes that the patch replaces. schism then rightly refuses.
+    await pauseAndJump().catch(async (error: Error) => {
+      expect(error.message).toContain('never stops')
+      await cluster.processes!.resume(['n1'])
+      await clocks().clear('jump')
+      await pauseAndJump()
+    })
     expect((await cluster.processes!.state('n1')).state).toBe('paused')
     const { n1 } = await clocks().read(['n1'])
     expect(n1).toMatchObject([{ process: 'spin', offsetMs: FIRST }])
