@@ -85,7 +85,9 @@ const addSiblings = (set: FileSet, file: string): void => {
 
 /** The images that are built from the user's folders. */
 export const listBuilds = ({ system }: Target): readonly ImageBuild[] => {
-  const members = system.sizes.allowed.flatMap((size) => system.members(size))
+  // A program may have thousands of sizes, and has no images.
+  const sizes = system.imageOf === undefined ? [] : system.sizes.allowed
+  const members = sizes.flatMap((size) => system.members(size))
   const own = [...members, ...(system.helpers ?? [])].map((member) => system.imageOf?.(member))
   return [system.image, ...Object.values(system.versions ?? {}), ...own]
     .flatMap((image) => [image, image?.arm64])
