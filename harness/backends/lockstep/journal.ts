@@ -20,6 +20,8 @@ export interface SharingCounts {
   restores: number
   /** How often a run has had to start again, because a snapshot or a restore had gone wrong. */
   failures: number
+  /** How often the search for a spin loop has cost a supervisor for nothing. That depends on the speed of the host. */
+  retries: number
   /** The memory of the snapshots in the supervisor that has saved last. */
   bytes: number
   /** Why states could not be saved, and why restored ones were dropped. */
@@ -37,6 +39,7 @@ export class Journal implements BackendCacheEntry {
     requested: 0,
     restores: 0,
     failures: 0,
+    retries: 0,
     bytes: 0,
     problems: [],
   }

@@ -188,7 +188,9 @@ export class Timeline {
   private async meetsDeadEnd(reply: Reply): Promise<boolean> {
     const { name, values } = reply.at(-1)!
     if (name !== 'dead_end') return false
-    this.deadEnds += encodeMessage('avoid_dead_end', values).join('')
+    // Without an address there is nothing to avoid, so the snapshots of this run stay useful to the others.
+    if ((values as EventFields<'dead_end'>).address === 0) this.journal.counts.retries++
+    else this.deadEnds += encodeMessage('avoid_dead_end', values).join('')
     await this.dropSupervisor()
     return true
   }

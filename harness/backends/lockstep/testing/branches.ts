@@ -35,14 +35,22 @@ export const runBranch = async (argv: readonly string[], line: string, options: 
     ...options,
   })
 
-/** The second run takes a snapshot and goes on, and the last two start from it. */
-export const runBranches = async (argv: readonly string[], options: BranchOptions) => {
+const runFourBranches = async (argv: readonly string[], options: BranchOptions) => {
   const journal = openJournal()
   const results = []
   for (const line of 'abcd') results.push(await runBranch(argv, line, { ...options, journal }))
   expect(results[0]).toMatchObject({ errors: '', stuck: undefined, exit: 0 })
   for (const result of results) expect(result).toEqual(results[0])
-  const { snapshots, restores, problems } = journal.counts
+  return journal.counts
+}
+
+/** The second run takes a snapshot and goes on, and the last two start from it. */
+export const runBranches = async (argv: readonly string[], options: BranchOptions) => {
+  const counts = await runFourBranches(argv, options)
+  // On a slow host, a retry can lose a supervisor with its snapshot. The results must still agree, but the counts need new runs.
+  if (counts.retries > 0) console.warn(`${argv.join(' ')}: ${JSON.stringify(counts)}`)
+  const { snapshots, restores, problems } =
+    counts.retries > 0 ? await runFourBranches(argv, options) : counts
   return { snapshots, restores, problems }
 }
 
