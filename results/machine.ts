@@ -7,10 +7,11 @@ export const machine = z.object({
   processor: z.string().exactOptional().describe("the processor's model"),
   kernel: z.string().exactOptional(),
   node: z.string().exactOptional().describe('the version of Node that ran the clients'),
+  memory: z.string().exactOptional().describe('what the nodes of a real system saw'),
 })
 export type Machine = z.infer<typeof machine>
 
-const LABELS = { platform: '', processor: '', kernel: 'Linux ', node: 'Node ' } as const
+const LABELS = { platform: '', processor: '', kernel: 'Linux ', node: 'Node ', memory: '' } as const
 const FIELDS = Object.keys(LABELS) as readonly (keyof Machine)[]
 
 /** @example describeMachine({ platform: 'linux/arm64', kernel: '6.10.14' }) // 'linux/arm64, Linux 6.10.14' */
@@ -23,3 +24,9 @@ export const compareMachines = (recorded: Machine, current: Machine): string | u
   if (changed.length === 0) return undefined
   return `recorded on ${describeMachine(recorded, changed)}, but replayed on ${describeMachine(current, changed)}`
 }
+
+/** Like `compareMachines`, but a record without a machine never counts as the same one. */
+export const describeOtherMachine = (recorded: Machine, current: Machine): string | undefined =>
+  describeMachine(recorded) === ''
+    ? 'recorded on an unknown machine'
+    : compareMachines(recorded, current)

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { omitUndefined } from '../../results/defined.ts'
-import { compareMachines, describeMachine, type Machine } from '../../results/machine.ts'
+import { compareMachines, describeOtherMachine } from '../../results/machine.ts'
 import { outcomeOfReason, type Reason } from '../../results/outcome.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { files } from '../../results/store.ts'
@@ -65,7 +65,7 @@ const reviewExactReplays = (
   const maySearch = runs === undefined && anomaly !== undefined && !isChanged
   let searched: BatchReview | undefined
   const followUp: Batch['followUp'] = async (own, executor, { printLine, signal }) => {
-    const difference = machine && own.run && describeOtherMachine(machine, own.run)
+    const difference = machine && own.run && describeOtherMachine(machine, own.run.environment)
     if (!difference || !needsNearbySearch({ own, isShown })) return own
     printLine(`${difference}; trying other seeds`)
     const outcomes = [own.verdict.outcome]
@@ -98,11 +98,6 @@ const reviewExactReplays = (
     review: (results) => searched ?? compareHistories(recorded, results),
   }
 }
-
-const describeOtherMachine = (recorded: Machine, { environment }: RunRecord): string | undefined =>
-  describeMachine(recorded) === ''
-    ? 'recorded on an unknown machine'
-    : compareMachines(recorded, environment)
 
 /**
  * Compares the histories of deterministic replays. They must all be equal. They also equal the recorded history, unless the

@@ -93,8 +93,8 @@ export interface ProcessTree {
 type Handlers = { [E in Event]?: (fields: EventFields<E>, time: number) => void }
 
 const SPIN_LIMIT_MS = 10_000
-/** The memory of the machine that a node sees. */
-const NODE_MEMORY = 8 * 2 ** 30
+/** The memory that a node sees. Programs size their heaps by it, so hosts of about the same size must give the same number. */
+export const NODE_MEMORY_GB = Math.min(8, Math.max(1, Math.round(totalmem() / 2 / 2 ** 30)))
 /** Where the supervisor mounts the root folder of the process trees. */
 export const SANDBOX = '/sys'
 /** After an interrupt, a turn of the supervisor may take this long. */
@@ -198,7 +198,7 @@ export class Supervisor implements ClockedProcess {
   }
 
   createJail(node: number, hostname: string, settings: JailSettings = {}): void {
-    const memory = Math.min(NODE_MEMORY, Math.floor(totalmem() / 2))
+    const memory = NODE_MEMORY_GB * 2 ** 30
     const defaults = { image: '', user: 0, group: 0, hasInit: true, memory }
     this.send('create_jail', { node, hostname, ...defaults, ...settings })
   }

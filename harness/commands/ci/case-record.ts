@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from 'node:util'
 import { backendTraits } from '../../../results/backends.ts'
 import { type CaseRecord, toCaseResult } from '../../../results/ci/record.ts'
 import { omitUndefined } from '../../../results/defined.ts'
-import { compareMachines } from '../../../results/machine.ts'
+import { describeOtherMachine } from '../../../results/machine.ts'
 import {
   type Conclusion,
   deriveConclusion,
@@ -42,7 +42,7 @@ export const concludeCase = (one: Case, result: RunResult): CombinedConclusion =
 /** Says how the machine of a replay on virtual time differs from that of its finding; undefined if it does not. */
 export const compareWithFinding = ({ finding }: Case, { run }: RunResult): string | undefined =>
   run && backendTraits[run.backend].isInspectable
-    ? compareMachines(finding?.exactOn ?? {}, run.environment)
+    ? describeOtherMachine(finding?.exactOn ?? {}, run.environment)
     : undefined
 
 /** Creates the record of a finished case. @param folder if given, the run's path is stored relative to this folder */

@@ -21,7 +21,7 @@ import {
 import { awaitReady } from '../../shared/ready.ts'
 import type { Lockstep } from '../environment.ts'
 import { createSupervisedFaults, type SupervisedFaults } from '../faults.ts'
-import { findSignalNumber } from '../supervisor.ts'
+import { findSignalNumber, NODE_MEMORY_GB } from '../supervisor.ts'
 import { type ClientProgram, GuestClients } from './clients.ts'
 import { toClusterNode } from './guest.ts'
 import { createJail, type Jail, type JailPlan } from './jail.ts'
@@ -140,6 +140,7 @@ class ServerCluster {
       ...omitUndefined({ spareDisks: system.spareDisks }),
       facts: {
         cluster: 'made of processes on virtual time',
+        memory: `${NODE_MEMORY_GB} GB for each node`,
         image: [...new Set(all.map(({ plan }) => plan.image.name))].join(', '),
       },
       contact,
