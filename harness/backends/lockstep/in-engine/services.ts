@@ -1,6 +1,7 @@
 /** What the controller does for the runners of a job container, because only it can reach the engine and the terminal. */
 import { randomUUID } from 'node:crypto'
-import type { Duplex } from 'node:stream'
+import { addAbortSignal, type Duplex } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import type Docker from 'dockerode'
 import { EnvironmentError } from '../../../base/errors.ts'
 import { writeUnguarded } from '../../../base/output-guard.ts'
@@ -56,6 +57,8 @@ const withOwnBuild = (request: ImageRequest, { builds }: ServiceContext): ImageR
   )
 }
 
+const COPIED = 'copied'
+
 /**
  * Archives an image's files from inside a container of it, so that they never cross the link to the engine. Only schism's own
  * busybox runs there.
@@ -73,7 +76,7 @@ const copyImage = async (
   const skipped = `./dev|./proc|./sys|.${transfer}`
   const script =
     `for name in ./* ./.[!.]*; do case $name in ${skipped}) ;; *) set -- "$@" "$name" ;; esac; done; ` +
-    `exec "$0" tar -cf ${file} "$@"`
+    `"$0" tar -cf ${file} "$@" && echo ${COPIED}`
   const busybox = `${transfer}/busybox`
   const options = {
     Image: id,
@@ -83,6 +86,8 @@ const copyImage = async (
     WorkingDir: '/',
     Healthcheck: { Test: ['NONE'] },
     HostConfig: {
+      // It ends by itself, so the engine removes it even if schism is killed.
+      AutoRemove: true,
       Binds: [`${volume}:${transfer}:nocopy`],
       CapDrop: ['ALL'],
       CapAdd: ['DAC_OVERRIDE'],
@@ -90,10 +95,14 @@ const copyImage = async (
     },
   }
   await withScratchContainer(engine, what, options, async (copier) => {
-    await copier.start()
-    if ((await copier.wait({ abortSignal: signal })).StatusCode === 0) return
-    const errors = joinFrames(await copier.logs({ stderr: true })).toString()
-    throw new EnvironmentError(`cannot ${what}: ${errors.split('\n')[0]}`)
+    // The exit code would disappear with the container, so its output tells whether it has succeeded.
+    const stream = await copier.attach({ stream: true, stdout: true, stderr: true })
+    const [framed] = await Promise.all([
+      buffer(addAbortSignal(signal, stream as Duplex)),
+      copier.start(),
+    ])
+    const lines = joinFrames(framed).toString().split('\n')
+    if (!lines.includes(COPIED)) throw new EnvironmentError(`cannot ${what}: ${lines[0]}`)
   })
   return file
 }
