@@ -78,6 +78,8 @@ test('files that Git ignores stay here, unless the run names them', async () => 
   })
   await execa('git', ['init', '--quiet'], { cwd: root })
   expect((await listSent(root, ['build/a'])).toSorted()).toEqual(['.gitignore', 'build/a'])
+  const { withheld } = await collectProject(program, ['build/a'], root)
+  expect(withheld.map((path) => relativePath(root, path))).toEqual(['build', 'id.pem'])
 })
 
 test('a script outside the working folder brings only the scripts beside it', async () => {

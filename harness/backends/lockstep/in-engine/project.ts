@@ -32,6 +32,8 @@ const SETTINGS_FILES = ['package.json', 'tsconfig.json']
 const PROJECT_MARKS = ['.git', 'node_modules']
 /** Files that mark a folder of build results, or of packages for this host. */
 const CACHE_MARKS = ['CACHEDIR.TAG', 'pyvenv.cfg']
+/** No program misses these. */
+const BY_PRODUCTS = /([\\/](results|__pycache__|\.DS_Store|\.idea|\.vscode)|\.(log|pyc))$/
 
 const isSkipped: IsSkipped = (path, found) => {
   if (PROJECT_MARKS.includes(basename(path))) return true
@@ -48,10 +50,15 @@ const listIgnored = (cwd: string): ReadonlySet<string> => {
 }
 
 /** Lists a folder that may be a project. Returns undefined for the home folder, and for one that is too large or unreadable. */
-const listProject = (folder: string): ReadonlyMap<string, Stats> | undefined => {
+const listProject = (folder: string) => {
   if (folder === homedir() || isInside(folder, homedir())) return undefined
   const ignored = listIgnored(folder)
-  const isLeftOut: IsSkipped = (path, found) => ignored.has(path) || isSkipped(path, found)
+  const withheld: string[] = []
+  const isLeftOut: IsSkipped = (path, found) => {
+    if (isSkipped(path, found)) return true
+    if (ignored.has(path)) withheld.push(path)
+    return ignored.has(path)
+  }
   const files = new Map<string, Stats>()
   let bytes = 0
   const problems = collectErrorMessages(() => {
@@ -61,19 +68,24 @@ const listProject = (folder: string): ReadonlyMap<string, Stats> | undefined => 
       if (bytes > MAX_PROJECT.bytes || files.size > MAX_PROJECT.files) throw new Error('too large')
     }
   })
-  return problems.length === 0 ? files : undefined
+  return problems.length === 0 ? { files, withheld } : undefined
 }
 
-/** Adds the widest folder around code that can be sent: its repository, the working folder, or its own folder in that. */
-const addProject = (set: FileSet, folder: string, cwd: string): void => {
-  if (set.files.has(folder)) return
+/**
+ * Adds the widest folder around code that can be sent: its repository, the working folder, or its own folder in that.
+ * @returns the paths in it that Git ignores
+ */
+const addProject = (set: FileSet, folder: string, cwd: string): readonly string[] => {
+  if (set.files.has(folder)) return []
   const repository = listAncestors(folder).find((one) => existsSync(join(one, '.git')))
   const inner = folder === cwd || isInside(cwd, folder) ? [cwd, folder] : []
   for (const root of new Set([repository ?? [], inner].flat())) {
-    const files = listProject(root)
-    for (const [path, found] of files ?? []) set.files.set(path, found)
-    if (files !== undefined) return
+    const project = listProject(root)
+    if (project === undefined) continue
+    for (const [path, found] of project.files) set.files.set(path, found)
+    return project.withheld
   }
+  return []
 }
 
 /** Adds the files that a script may import by their names: those of its language beside it. */
@@ -130,6 +142,8 @@ export interface Project {
   readonly folders: readonly string[]
   /** The files that the run names. */
   readonly named: readonly string[]
+  /** What stays here only because Git ignores it. A program may behave differently without it. */
+  readonly withheld: readonly string[]
 }
 
 /** @param words the names of the user's files and the words of the user's command; those that are no paths are ignored */
@@ -147,7 +161,7 @@ export const collectProject = async (
   const folders = code.map((path) => (isFile(path) ? dirname(path) : path))
   // `python3 -m node` names no file.
   if (code.length === 0 && listCommandWords(target, cwd).length > 0) folders.push(cwd)
-  for (const folder of folders) addProject(set, folder, cwd)
+  const ignored = new Set(folders.flatMap((folder) => addProject(set, folder, cwd)))
   for (const path of paths)
     if (isInside(cwd, path) || isFile(path)) set.addResolved(path, isSkipped)
   for (const path of code.filter(isFile)) addSiblings(set, path)
@@ -158,7 +172,8 @@ export const collectProject = async (
   const findAround = (names: readonly string[]): readonly string[] =>
     around.flatMap((folder) => names.map((name) => join(folder, name))).filter(existsSync)
   for (const file of findAround(SETTINGS_FILES)) set.addTree(file)
-  return { set, folders: [cwd, ...findAround(PROJECT_MARKS)], named }
+  const withheld = [...ignored].filter((path) => !set.files.has(path) && !BY_PRODUCTS.test(path))
+  return { set, folders: [cwd, ...findAround(PROJECT_MARKS)], named, withheld }
 }
 
 /** Variables that describe this host, and would be wrong in the container. */

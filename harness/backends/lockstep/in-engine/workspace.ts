@@ -2,6 +2,7 @@
 import { homedir } from 'node:os'
 import { basename, join, posix } from 'node:path'
 import chalk from 'chalk'
+import { relativePath } from '../../../../results/platform.ts'
 import { messageOf, UsageError } from '../../../base/errors.ts'
 import { installNpmPackages } from '../../../base/npm.ts'
 import { toContainerPath } from '../../../base/platform.ts'
@@ -30,6 +31,7 @@ export const openWorkspace = async (
   const packages = [...listRuntimePackages(words), ...(isInspected ? ['gdb'] : [])]
   const image = await ensureJobImage(engine, packages, request)
   const project = await collectProject(target, [...request.files, ...words], request.cwd)
+  if (project.withheld.length > 0) progress(describeWithheld(project, request.cwd))
   const drivers: string[] = []
   for (const driver of target.system.drivers ?? [])
     drivers.push(await installNpmPackages(driver.packages, request))
@@ -74,6 +76,12 @@ export const openWorkspace = async (
       }
     },
   }
+}
+
+const describeWithheld = ({ withheld }: Project, cwd: string): string => {
+  const names = withheld.slice(0, 5).map((path) => relativePath(cwd, path))
+  const more = withheld.length > names.length ? ` and ${withheld.length - names.length} more` : ''
+  return `the engine does not get what Git ignores: ${names.join(', ')}${more}`
 }
 
 /** @param drivers folders of this host's cache, which go into the container's cache, because it cannot install packages */
