@@ -40,7 +40,9 @@ await withTempFolder(async (folder) => {
     for (const place of ['host', 'engine']) {
       // The first run builds the images and fills the caches.
       await countRuns(place, [...words, '--runs', '1'])
-      counts.push(await countRuns(place, [...words, '--runs', '100000', '--budget', `${budgetS}s`]))
+      // Runs differ widely in their cost, so both places get the same seeds.
+      const limits = ['--seeds', '1..10000', '--budget', `${budgetS}s`]
+      counts.push(await countRuns(place, [...words, ...limits]))
     }
     rows.push([name, ...counts, counts[1]! / counts[0]!])
   }
