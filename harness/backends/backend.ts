@@ -72,13 +72,15 @@ export interface ProbeRequest {
   /** If given, the backend also checks that the user's own program can run on this host. */
   readonly target?: Target
   /** If given, the backend first builds what it needs to try its abilities. */
-  readonly building?: Pick<ClusterRequest, 'progress' | 'signal'>
+  readonly building?: Pick<ClusterRequest, 'progress' | 'signal'> | undefined
 }
 
 /** Another machine that executes a backend's jobs, because this host cannot. */
 export interface RemoteHost {
   /** How many runs it can execute at once. */
   readonly processors: number
+  /** Whether the user's program would get another runtime there, without the packages of this host. */
+  replacesRuntime(target: Target): boolean
   /** @throws UsageError if it cannot run the target; EnvironmentError */
   open(request: WorkspaceRequest): Promise<RemoteWorkspace>
 }

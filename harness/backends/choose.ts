@@ -5,7 +5,7 @@
 import type { BackendName } from '../../results/backends.ts'
 import type { RunRecord } from '../../results/run.ts'
 import { UsageError } from '../base/errors.ts'
-import type { Backend, OpenOptions, RunRequirements, Target } from './backend.ts'
+import type { Backend, OpenOptions, ProbeRequest, RunRequirements, Target } from './backend.ts'
 import type { Environment } from './cluster.ts'
 import { backends, findObstacle } from './index.ts'
 
@@ -18,6 +18,8 @@ export interface BackendPreferences {
   readonly prefersVirtualTime?: boolean
   /** Receives the reason if the usual backend is passed over. */
   readonly remark?: (line: string) => void
+  /** Shows and interrupts the build of an image that the choice needs. */
+  readonly building?: ProbeRequest['building']
 }
 
 /** The backends that accept a demand, in order of preference. */
@@ -48,7 +50,7 @@ export const requireCompatibleBackend = (demand: RunRequirements, backend: Backe
 
 const canRunServersOnVirtualTime = async (
   target: Target,
-  remark: BackendPreferences['remark'],
+  { remark, building }: BackendPreferences,
 ): Promise<boolean> => {
   if (target.source === undefined) return false
   // The engine builds the images. If it is missing, the backend of containers explains that.
@@ -56,7 +58,7 @@ const canRunServersOnVirtualTime = async (
   const refusal = backends.lockstep.refuse({ target })
   const obstacle = refusal
     ? `virtual time ${refusal}`
-    : await findObstacle(backends.lockstep, { hasServers: true, target })
+    : await findObstacle(backends.lockstep, { hasServers: true, target, building })
   if (obstacle !== undefined) remark?.(`running in containers: ${obstacle}`)
   return obstacle === undefined
 }
@@ -67,8 +69,9 @@ const canRunServersOnVirtualTime = async (
  */
 export const chooseBackend = async (
   demand: RunRequirements,
-  { asked, prefersSimulation, prefersVirtualTime, remark }: BackendPreferences = {},
+  preferences: BackendPreferences = {},
 ): Promise<BackendName> => {
+  const { asked, prefersSimulation, prefersVirtualTime, remark, building } = preferences
   if (asked !== undefined) {
     requireCompatibleBackend(demand, asked)
     return asked
@@ -76,7 +79,7 @@ export const chooseBackend = async (
   const { target } = demand
   const isSimulated = backends.sim.refuse({ target }) === undefined && (await prefersSimulation?.())
   const isVirtual =
-    prefersVirtualTime && !isSimulated && (await canRunServersOnVirtualTime(target, remark))
+    prefersVirtualTime && !isSimulated && (await canRunServersOnVirtualTime(target, preferences))
   const preferred = [
     ...(isSimulated ? [backends.sim] : []),
     ...(isVirtual ? [backends.lockstep] : []),
@@ -92,7 +95,7 @@ export const chooseBackend = async (
     remark?.(`using --backend ${first.name}: ${usual.name} ${usual.refuse(demand)}`)
   // Servers need the container engine on every backend, so only a program can move to one that needs less from the host.
   const second = target.program && findAlternative(demand, first.name)
-  const obstacle = second && (await findObstacle(first, { hasServers: false, target }))
+  const obstacle = second && (await findObstacle(first, { hasServers: false, target, building }))
   if (second === undefined || obstacle === undefined) return first.name
   remark?.(`running in real time: ${obstacle}`)
   return second

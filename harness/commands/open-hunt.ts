@@ -3,13 +3,11 @@
 import { resolve } from 'node:path'
 import type { BackendName } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import { isLimitOfBackend } from '../../results/outcome.ts'
-import { chooseBackend, findAlternative, planOnBackend } from '../backends/choose.ts'
+import { chooseBackend, planOnBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { EnvironmentError, UsageError } from '../base/errors.ts'
-import { withLocalExecutor } from '../executor/local.ts'
 import { resolveFileNames } from '../run/own-files.ts'
 import { resolveWorkloadName } from '../run/plan.ts'
 import { deriveRunRequirements, findScheduleSource } from '../run/request.ts'
@@ -26,10 +24,7 @@ import type { Violation } from '../search/minimize/violation.ts'
 import type { ResolvedSystem } from '../targets/resolve.ts'
 import { type CommandContext, type Executors, withExecutors } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
-
-/** The length of the run that tries a system on virtual time, s, and its calls per second. */
-const TRIAL_S = 1
-const TRIAL_RATE = 20
+import { findFallback, isScriptInEngine } from './trial.ts'
 
 export interface OpenedHunt extends SearchOptions, Executors {
   readonly executor: Executors['executor']
@@ -111,47 +106,32 @@ export const withHunt = async <T>(
   })
 }
 
-/**
- * Real systems are hunted on virtual time by default. Only a run shows whether the user's own system works there, so it gets a
- * trial, and moves to containers if it fails.
- */
+/** Hunts use virtual time by default. The user's own servers, and scripts in the engine, move to real time if they fail a trial. */
 const specifyWorkingHunt = async (
   request: HuntRequest,
   found: ResolvedSystem,
-  { store, limits, queueAddress, printLine, signal }: CommandContext,
+  context: CommandContext,
 ): Promise<Hunt> => {
-  const hunt = await specifyHunt(request, found, printLine)
-  const { runsImages, isDeterministic } = backends[hunt.backend]
-  const isUntried = hunt.userSystem !== undefined && found.source !== undefined
-  if (!isUntried || !runsImages || !isDeterministic) return hunt
+  const { parameters } = request
+  const hunt = await specifyHunt(request, found, context)
   // With the workers of a queue, this machine need not be able to run anything.
-  if (request.parameters.backend !== undefined || queueAddress) return hunt
-  printLine('trying the system on virtual time')
-  const { template: _, quietTimeS: __, ...drawn } = drawRun(hunt, 1, found.catalog)
-  const spec = {
-    ...drawn,
-    timeLimitS: TRIAL_S,
-    rate: Math.min(drawn.rate, TRIAL_RATE),
-    schedule: { episodes: [] },
-  }
-  const { verdict } = await withLocalExecutor({ store, limits, printLine }, (local) =>
-    local.run({ spec, keep: 'never' }, signal),
-  )
-  const obstacle = verdict.reasons.find(isLimitOfBackend)
-  if (obstacle === undefined) return hunt
-  printLine(`running in containers: ${obstacle.message.split('\n')[0]}`)
-  const backend = findAlternative(deriveRunRequirements(found, request.parameters), hunt.backend)
-  return specifyHunt(
-    { ...request, parameters: { ...request.parameters, ...omitUndefined({ backend }) } },
-    found,
-    printLine,
-  )
+  if (parameters.backend !== undefined || context.queueAddress) return hunt
+  const { runsImages, isDeterministic } = backends[hunt.backend]
+  const hasOwnServers = hunt.userSystem !== undefined && found.source !== undefined
+  const needsTrial =
+    (hasOwnServers && runsImages && isDeterministic) ||
+    (await isScriptInEngine(found, hunt.backend))
+  if (!needsTrial) return hunt
+  const demand = deriveRunRequirements(found, parameters)
+  const backend = await findFallback(drawRun(hunt, 1, found.catalog), demand, context)
+  if (backend === undefined) return hunt
+  return specifyHunt({ ...request, parameters: { ...parameters, backend } }, found, context)
 }
 
 const specifyHunt = async (
   request: HuntRequest,
   found: ResolvedSystem,
-  remark: CommandContext['printLine'],
+  { printLine: remark, signal }: CommandContext,
 ): Promise<Hunt> => {
   const { seed: _, backend: asked, workload, ...given } = request.parameters
   const { planFile, options, withoutFaults } = request
@@ -183,7 +163,13 @@ const specifyHunt = async (
     options: hideOptions({ ...found.spec, workload: name, options }, found.catalog).options,
   })
   const demand = deriveRunRequirements(found, parameters)
-  const preferences = { asked, prefersSimulation: () => true, prefersVirtualTime: true, remark }
+  const preferences = {
+    asked,
+    prefersSimulation: () => true,
+    prefersVirtualTime: true,
+    remark,
+    building: { progress: remark, signal },
+  }
   // A hunt that draws its own schedules keeps to the abilities of its backend.
   if ((planFile ?? parameters.template) === undefined)
     return specify(await chooseBackend(demand, preferences))

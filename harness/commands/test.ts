@@ -3,7 +3,7 @@
 import type { BackendName } from '../../results/backends.ts'
 import { testsProgram } from '../../results/backends.ts'
 import { MAX_SEED } from '../../results/run-parameters.ts'
-import { planOnBackend } from '../backends/choose.ts'
+import { planOnBackend, toRunRequirements } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import { UsageError } from '../base/errors.ts'
 import type { Job, RunResult } from '../executor/executor.ts'
@@ -13,6 +13,7 @@ import type { ViolationPolicy } from '../run/run.ts'
 import type { Batch, BatchReview } from './batch.ts'
 import { type CommandContext, hasContainerEngine } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
+import { findFallback, isScriptInEngine } from './trial.ts'
 
 export interface TestRequest extends SystemRequest {
   /** The number of runs. Default: 1. */
@@ -25,18 +26,28 @@ export interface TestRequest extends SystemRequest {
 /** Loads the system and plans the batch of runs for `schism test`. @throws UsageError */
 export const planTest = async (asked: TestRequest, context: CommandContext): Promise<Batch> => {
   const { parameters, options, planFile, runs: count = 1, budgetMs } = asked
-  const { queueAddress, printLine, warn } = context
+  const { queueAddress, printLine, warn, signal } = context
   const system = await loadGivenSystem(asked)
   const preferences = {
     asked: parameters.backend,
     prefersSimulation: async () => !(await hasContainerEngine(queueAddress)),
     remark: printLine,
+    building: { progress: printLine, signal },
   }
   const demand = deriveRunRequirements(system, parameters)
-  const { request, run } = await planOnBackend(demand, preferences, (backend) => {
+  const plan = (backend: BackendName) => {
     const request = makeRequest({ system, backend, parameters, options, planFile, warn })
     return { request, run: planRun(request, system.catalog) }
-  })
+  }
+  const first = await planOnBackend(demand, preferences, plan)
+  const needsTrial =
+    parameters.backend === undefined &&
+    !queueAddress &&
+    (await isScriptInEngine(system, first.run.backend))
+  const fallback = needsTrial
+    ? await findFallback(first.run, toRunRequirements(first.run, system), context)
+    : undefined
+  const { request, run } = fallback === undefined ? first : plan(fallback)
   const onViolation = chooseOnViolation(asked, run.backend, context)
   const planNth = (nth: number) =>
     planRun({ ...request, seed: (request.seed + nth) % (MAX_SEED + 1) }, system.catalog)

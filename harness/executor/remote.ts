@@ -22,7 +22,7 @@ export class RemoteWorkspaces {
     run: SystemSpec & { readonly backend: BackendName },
     building?: Building,
   ): Promise<RemoteHost | undefined> {
-    const request = { hasServers: !testsProgram(run), ...omitUndefined({ building }) }
+    const request = { hasServers: !testsProgram(run), building }
     const host = await backends[run.backend].findRemoteHost?.(request)
     if (host !== undefined) this.processors.set(run.backend, host.processors)
     return host

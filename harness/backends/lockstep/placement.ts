@@ -40,6 +40,7 @@ export const findPlacement = async (request: ProbeRequest): Promise<Placement> =
   const refusal = target && (await whyNotInEngine(target))
   if (refusal !== undefined) return { obstacle: refusal }
   const { host, rights, whyNoPrograms, whyNoServers } = await tryEngine(building)
+  building?.signal.throwIfAborted()
   const why = hasServers ? whyNoServers : whyNoPrograms
   if (why !== undefined) return { obstacle: `${whyNotHere}; in the container engine, it ${why}` }
   return { remote: host!, capabilities: rights!.capabilities, whyNotHere }
@@ -53,7 +54,7 @@ const describePlace = ({ remote, capabilities = [], whyNotHere }: Placement): st
 
 /** The line of `schism doctor`. */
 export const checkLockstep = async (building: ProbeRequest['building']): Promise<SupportCheck> => {
-  const find = (hasServers: boolean) => findPlacement({ hasServers, ...(building && { building }) })
+  const find = (hasServers: boolean) => findPlacement({ hasServers, building })
   const check = (state: SupportCheck['state'], says: string) => ({ name: 'lockstep', state, says })
   const programs = await find(false)
   if (programs.obstacle !== undefined)

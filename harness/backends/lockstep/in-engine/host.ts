@@ -4,7 +4,7 @@ import { succeeds } from '../../../base/promises.ts'
 import type { RemoteHost, Target } from '../../backend.ts'
 import { describeEngine, type Engine, openEngine, whyNoEngine } from '../../shared/engine/engine.ts'
 import type { BuildRequest } from '../../shared/engine/images.ts'
-import { listCommandWords, whyCommandCannotRun } from './commands.ts'
+import { listCommandWords, listRuntimePackages, whyCommandCannotRun } from './commands.ts'
 import { nameCacheVolume, RIGHTS, type Rights, startJobContainer } from './container.ts'
 import { ensureJobImage, type JobImage } from './image.ts'
 import type { TrialResult } from './protocol.ts'
@@ -16,7 +16,7 @@ export interface EngineTrial extends TrialResult {
   readonly rights?: Rights
 }
 
-/** A backend is chosen before a command has its reporter, and the first build takes minutes. */
+/** For callers without a reporter, because the first build takes minutes. */
 const BUILDING: BuildRequest = {
   progress: (line) => void process.stderr.write(`${line}\n`),
   signal: new AbortController().signal,
@@ -42,6 +42,7 @@ const findLeastRights = async (building: BuildRequest): Promise<EngineTrial> => 
     const result = await tryRights(engine, image, rights)
     const host: RemoteHost = {
       processors,
+      replacesRuntime: (target) => listRuntimePackages(listCommandWords(target)).length > 0,
       open: (request) => openWorkspace(engine, rights, request),
     }
     if (result.whyNoServers === undefined) return { ...result, rights, host }

@@ -7,11 +7,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'
 import { execa } from 'execa'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { baseImage } from '../../shared/engine/dockerfile.ts'
 import { openEngine } from '../../shared/engine/engine.ts'
 import { ensureDebianImage } from '../../shared/engine/images.ts'
-import { BUILD_TOOLS } from './image.ts'
+import { RIGHTS } from './container.ts'
+import { tryRights } from './host.ts'
+import { BUILD_TOOLS, ensureJobImage } from './image.ts'
 
 const root = join(import.meta.dirname, '../../../..')
 const [cwd, tools] = ['project-', 'tools-'].map((name) => mkdtempSync(join(tmpdir(), name))) as [
@@ -20,6 +22,7 @@ const [cwd, tools] = ['project-', 'tools-'].map((name) => mkdtempSync(join(tmpdi
 ]
 const command = [process.execPath, join(root, 'bin/schism.mjs')] as const
 const PROGRAM = '--program ./once.mjs -w broadcast --nodes 3 -o settle-ms=1000'.split(' ')
+const building = { progress: () => {}, signal: new AbortController().signal }
 let engineVariables = {}
 
 const isolatedEngine = (action: string, ...images: readonly string[]) =>
@@ -63,15 +66,15 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
     const source = join(import.meta.dirname, '../testing/without-ptrace.c')
     await execa('cc', ['-o', join(tools, 'without-ptrace'), source])
     // The isolated engine reaches no Debian mirror.
-    const request = { progress: () => {}, signal: new AbortController().signal }
     const images = [baseImage]
     for (const [label, packages] of [
       ['compiler', BUILD_TOOLS.packages],
       ['runtimes', ['libstdc++6']],
       ['runtimes', ['libstdc++6', 'gdb']],
+      ['runtimes', ['libstdc++6', 'perl']],
       ['etcd', ['etcd-server']],
     ] as const)
-      images.push((await ensureDebianImage(openEngine(), label, { packages }, request)).name)
+      images.push((await ensureDebianImage(openEngine(), label, { packages }, building)).name)
     engineVariables = parseEnv((await isolatedEngine('up', ...images)).stdout)
   }, 1_200_000)
 
@@ -129,6 +132,25 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
     running.kill('SIGKILL')
     await expect.poll(() => docker('ps', '-aq')).toBe('')
     await expect.poll(() => docker('volume', 'ls', '-q')).toBe('schism-cache-1000')
+  })
+
+  test('the supervisor also works with the rights for kernels that restrict user namespaces', async () => {
+    for (const [name, value] of Object.entries(engineVariables)) vi.stubEnv(name, String(value))
+    const engine = openEngine()
+    vi.unstubAllEnvs()
+    const image = await ensureJobImage(engine, [], building)
+    expect(await tryRights(engine, image, RIGHTS[1]!)).toEqual({})
+  })
+
+  test('a script whose package is missing in the engine runs in real time', async () => {
+    writeFileSync(join(tools, 'Installed.pm'), '1')
+    const script = `require '${tools}/Installed.pm'; exec 'node', 'once.mjs'`
+    writeFileSync(join(cwd, 'node.pl'), script)
+    symlinkSync('/usr/bin/perl', join(tools, 'perl'))
+    const words = ['--program', 'perl node.pl', ...PROGRAM.slice(2), '--time-limit', '1']
+    const { exitCode, all } = await inEngine('test', ...words)
+    expect(all).toMatch(/running in real time: n\d/)
+    expect(exitCode, all).toBe(0)
   })
 
   test('a program for macOS is refused with advice', async () => {

@@ -1,0 +1,47 @@
+/** Tries the user's own system on virtual time if only a run can show whether it works there, and finds another backend if not. */
+import type { BackendName } from '../../results/backends.ts'
+import { isLimitOfBackend, type Reason } from '../../results/outcome.ts'
+import type { RunSpec } from '../../results/run.ts'
+import type { RunRequirements, Target } from '../backends/backend.ts'
+import { findAlternative } from '../backends/choose.ts'
+import { backends } from '../backends/index.ts'
+import { withLocalExecutor } from '../executor/local.ts'
+import type { CommandContext } from './execution.ts'
+
+/** The length of the trial, s, and its calls per second. */
+const TRIAL_S = 1
+const TRIAL_RATE = 20
+
+/** A script in the container engine gets Debian's runtime, which may lack the packages that it imports. */
+export const isScriptInEngine = async (target: Target, backend: BackendName): Promise<boolean> => {
+  if (target.program === undefined) return false
+  const host = await backends[backend].findRemoteHost?.({ hasServers: false })
+  return host?.replacesRuntime(target) ?? false
+}
+
+/**
+ * Executes a short version of a run, without faults.
+ * @returns the backend to use instead; undefined if that of the run works
+ */
+export const findFallback = async (
+  run: RunSpec,
+  demand: RunRequirements,
+  { store, limits, printLine, signal }: CommandContext,
+): Promise<BackendName | undefined> => {
+  const isProgram = demand.target.program !== undefined
+  printLine(`trying the ${isProgram ? 'program' : 'system'} on virtual time`)
+  const { template: _, quietTimeS: __, ...rest } = run
+  const rate = Math.min(run.rate, TRIAL_RATE)
+  const spec = { ...rest, timeLimitS: TRIAL_S, rate, schedule: { episodes: [] } }
+  const { verdict } = await withLocalExecutor({ store, limits, printLine }, (local) =>
+    local.run({ spec, keep: 'never' }, signal),
+  )
+  const isObstacle = (reason: Reason): boolean =>
+    isLimitOfBackend(reason) || (isProgram && reason.code === 'not-ready')
+  const obstacle = verdict.reasons.find(isObstacle)
+  const fallback = findAlternative(demand, run.backend)
+  if (obstacle === undefined || fallback === undefined) return undefined
+  const why = obstacle.message.split('\n')[0]
+  printLine(`running in ${isProgram ? 'real time' : 'containers'}: ${why}`)
+  return fallback
+}
