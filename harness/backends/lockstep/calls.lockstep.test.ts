@@ -85,6 +85,16 @@ describe('a thread that loops without a system call goes on, and does so exactly
     expect(await run()).toEqual(first)
   })
 
+  test('unless the loop is gone when the run is repeated', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'host-'))
+    // Both attempts make the same system calls, and read other bytes.
+    writeFileSync(join(folder, 'file'), '0\n')
+    const script = 'read n < /host/file; echo 1 > /host/file; while [ $n = 0 ]; do :; done; sleep 1'
+    const mounts = [[folder, '/host']] as const
+    const { stuck } = await runSupervised(['sh', '-c', script], { spinLimitMs: 500, mounts })
+    expect(stuck).toMatch(/did not repeat a run in which a thread had looped/)
+  })
+
   test('with the input, the files and the output from before the dead end', async () => {
     const script =
       'read word; cat /tmp/note; /cases solo spin_and_count >/dev/null; echo $word; cat /tmp/note'

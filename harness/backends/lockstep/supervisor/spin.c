@@ -29,9 +29,27 @@
 
 static struct avoid_dead_end_arguments dead_ends[MAX_DEAD_ENDS];
 static size_t dead_end_count;
+/* Whether this run has yet to rest at the step of each. */
+static bool is_expected[MAX_DEAD_ENDS];
 
 SERVE(avoid_dead_end) {
-  if (dead_end_count < MAX_DEAD_ENDS) dead_ends[dead_end_count++] = in;
+  if (dead_end_count == MAX_DEAD_ENDS) return;
+  is_expected[dead_end_count] = in.address > LET_TIME_PASS;
+  dead_ends[dead_end_count++] = in;
+}
+
+/*
+ * Call this after a thread has stopped. A run that misses the loop of its first attempt is another
+ * run, and its verdict would hide a loop that may never end. This cannot tell two loops of
+ * an interpreter apart if they share their address.
+ */
+void require_dead_ends(Thread *thread) {
+  for (size_t i = 0; i < dead_end_count; i++) {
+    if (!is_expected[i] || dead_ends[i].step >= steps) continue;
+    is_expected[i] = false;
+    give_up(thread, "did not repeat a run in which a thread had looped without a system call; "
+                    "it may depend on a file of the host that the run changes");
+  }
 }
 
 /* Call this before a thread continues. */
@@ -47,8 +65,11 @@ void avoid_dead_ends(Thread *thread) {
     }
     if (i < spin->known_dead_ends) continue;
     spin->known_dead_ends++;
-    if (!is_same_program || dead_ends[i].address <= LET_TIME_PASS || spin->loop_count == MAX_LOOPS)
+    if (!is_same_program || dead_ends[i].address <= LET_TIME_PASS) continue;
+    if (spin->loop_count == MAX_LOOPS) {
+      is_expected[i] = false;
       continue;
+    }
     spin->loops[spin->loop_count++] = dead_ends[i].address;
     set_hardware_breakpoints(thread->tid, spin->loops, spin->loop_count);
   }
@@ -66,6 +87,8 @@ bool count_pass(Thread *thread) {
   Spin *spin = &thread->spin;
   spin->stands_at_loop = true;
   if (++spin->passes % PASSES_PER_REST != 0) return false;
+  for (size_t i = 0; i < dead_end_count; i++)
+    if (dead_ends[i].step == steps) is_expected[i] = false;
   long rests = spin->passes / PASSES_PER_REST;
   if (rests == 1) spin->rested = 0;
   long rest = MIN_REST << earlier(rests - 1, MAX_REST_DOUBLINGS);

@@ -199,6 +199,7 @@ void check_missed_tick(Thread *thread);
 
 /* spin.c */
 void avoid_dead_ends(Thread *thread);
+void require_dead_ends(Thread *thread);
 bool is_at_loop(const Thread *thread);
 bool count_pass(Thread *thread);
 int leave_loop_address(Thread *thread);

@@ -139,6 +139,7 @@ static bool resume(Thread *thread) {
   stops++;
   read_shared_clock(thread);
   check_missed_tick(thread);
+  require_dead_ends(thread);
   if (thread->state == DEAD) return false;
   read_registers(thread->tid, &thread->registers);
   if (thread->pause.is_due) {
