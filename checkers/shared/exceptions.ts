@@ -12,7 +12,7 @@ export interface LoggedException {
 
 const PYTHON_EXCEPTION = /^(?:[\w.]+\.)?[A-Z]\w*[a-z]\w*(?:: .*)?$|^[\w.]+\.(?:error|timeout)\b/
 const NODE_ERROR = /^(?:Uncaught )?\[?\w*(?:Error|Exception)\b/
-const RUBY_EXCEPTION = /^\S+\.rb:\d+:in .* \([A-Z][\w:]*\)$/
+const RUBY_EXCEPTION = /^\S+\.rb>?:\d+:in .* \([A-Z][\w:]*\)$/
 
 /** A stateful parser for one log. Pass it the lines in order. */
 export class ExceptionReader {

@@ -35,7 +35,7 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
     building: { progress: printLine, signal },
   }
   const demand = deriveRunRequirements(system, parameters)
-  const plan = (backend: BackendName) => {
+  const plan = (backend: BackendName, warn = context.warn) => {
     const request = makeRequest({ system, backend, parameters, options, planFile, warn })
     return { request, run: planRun(request, system.catalog) }
   }
@@ -47,7 +47,7 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
   const fallback = needsTrial
     ? await findFallback(first.run, toRunRequirements(first.run, system), context)
     : undefined
-  const { request, run } = fallback === undefined ? first : plan(fallback)
+  const { request, run } = fallback === undefined ? first : plan(fallback, () => {})
   const onViolation = chooseOnViolation(asked, run.backend, context)
   const planNth = (nth: number) =>
     planRun({ ...request, seed: (request.seed + nth) % (MAX_SEED + 1) }, system.catalog)

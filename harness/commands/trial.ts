@@ -1,7 +1,7 @@
 /** Tries the user's own system on virtual time if only a run can show whether it works there, and finds another backend if not. */
 import type { BackendName } from '../../results/backends.ts'
-import { isLimitOfBackend, type Reason } from '../../results/outcome.ts'
-import type { RunSpec } from '../../results/run.ts'
+import { isLimitOfBackend } from '../../results/outcome.ts'
+import type { RunSpec, VerdictRecord } from '../../results/run.ts'
 import type { RunRequirements, Target } from '../backends/backend.ts'
 import { findAlternative } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
@@ -18,6 +18,19 @@ export const isScriptInEngine = async (target: Target, backend: BackendName): Pr
   const host = await backends[backend].findRemoteHost?.({ hasServers: false })
   return host?.replacesRuntime(target) ?? false
 }
+
+/** What Python, Ruby, Perl, Java and the shells print if a package or a program is missing. */
+const MISSING_DEPENDENCY =
+  /ModuleNotFoundError|ImportError|LoadError|Can't locate|NoClassDefFoundError|UnsupportedClassVersionError|(command|:) not found/
+
+/** Any other failure may be a race of the program, which real time would hide. */
+const findMissingDependency = ({
+  reasons,
+  anomalies,
+}: Pick<VerdictRecord, 'reasons' | 'anomalies'>): string | undefined =>
+  reasons.find(({ code }) => code === 'not-ready')?.message ??
+  anomalies.find(({ type, summary }) => type === 'crash' && MISSING_DEPENDENCY.test(summary))
+    ?.summary
 
 /**
  * Executes a short version of a run, without faults.
@@ -36,12 +49,11 @@ export const findFallback = async (
   const { verdict } = await withLocalExecutor({ store, limits, printLine }, (local) =>
     local.run({ spec, keep: 'never' }, signal),
   )
-  const isObstacle = (reason: Reason): boolean =>
-    isLimitOfBackend(reason) || (isProgram && reason.code === 'not-ready')
-  const obstacle = verdict.reasons.find(isObstacle)
+  const obstacle = isProgram
+    ? findMissingDependency(verdict)
+    : verdict.reasons.find(isLimitOfBackend)?.message
   const fallback = findAlternative(demand, run.backend)
   if (obstacle === undefined || fallback === undefined) return undefined
-  const why = obstacle.message.split('\n')[0]
-  printLine(`running in ${isProgram ? 'real time' : 'containers'}: ${why}`)
+  printLine(`running in ${isProgram ? 'real time' : 'containers'}: ${obstacle.split('\n')[0]}`)
   return fallback
 }

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { listRuntimePackages, whyCommandCannotRun } from './commands.ts'
+import { listRuntimePackages, usesHostPackages, whyCommandCannotRun } from './commands.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'commands-'))
 mkdirSync(join(folder, 'bin'))
@@ -47,4 +47,14 @@ test.each([
 ])('%s is accepted, and gets its runtime', (_, words, [first]) => {
   expect(whyCommandCannotRun(words, 'arm64')).toBeUndefined()
   expect(listRuntimePackages(words).at(-1)).toBe(first)
+})
+
+test("only scripts outside Node may need this host's packages", () => {
+  const commands = [
+    ['python3', 'a.py'],
+    [write('run', '#!/bin/bash\njq .')],
+    ['node', 'a.js'],
+    [arm64],
+  ]
+  expect(commands.map(usesHostPackages)).toEqual([true, true, false, false])
 })

@@ -95,6 +95,11 @@ export const listRuntimePackages = (words: readonly string[]): readonly string[]
   return [...new Set(names.flatMap((name) => RUNTIME_PACKAGES.get(name) ?? []))].toSorted()
 }
 
+/** Whether a command may use packages or programs of this host that the container lacks. npm's packages are sent along. */
+export const usesHostPackages = (words: readonly string[]): boolean =>
+  listRuntimePackages(words).length > 0 ||
+  words.some((word) => /^(ba)?sh$/.test(word) || (isFile(word) && readShellScript(word) !== ''))
+
 /** Skips `env` and its variables. */
 const findCommand = (words: readonly string[]): string | undefined =>
   words.find((word) => word !== 'env' && !/^\w+=/.test(word))

@@ -4,7 +4,7 @@ import { succeeds } from '../../../base/promises.ts'
 import type { RemoteHost, Target } from '../../backend.ts'
 import { describeEngine, type Engine, openEngine, whyNoEngine } from '../../shared/engine/engine.ts'
 import type { BuildRequest } from '../../shared/engine/images.ts'
-import { listCommandWords, listRuntimePackages, whyCommandCannotRun } from './commands.ts'
+import { listCommandWords, usesHostPackages, whyCommandCannotRun } from './commands.ts'
 import { nameCacheVolume, RIGHTS, type Rights, startJobContainer } from './container.ts'
 import { ensureJobImage, type JobImage } from './image.ts'
 import type { TrialResult } from './protocol.ts'
@@ -42,7 +42,7 @@ const findLeastRights = async (building: BuildRequest): Promise<EngineTrial> => 
     const result = await tryRights(engine, image, rights)
     const host: RemoteHost = {
       processors,
-      replacesRuntime: (target) => listRuntimePackages(listCommandWords(target)).length > 0,
+      replacesRuntime: (target) => usesHostPackages(listCommandWords(target)),
       open: (request) => openWorkspace(engine, rights, request),
     }
     if (result.whyNoServers === undefined) return { ...result, rights, host }

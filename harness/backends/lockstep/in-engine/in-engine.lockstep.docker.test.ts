@@ -63,6 +63,8 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
   beforeAll(async () => {
     cpSync(join(root, 'corpus/programs/once.mjs'), join(cwd, 'once.mjs'))
     symlinkSync(process.execPath, join(tools, 'node'))
+    symlinkSync('/usr/bin/perl', join(tools, 'perl'))
+    writeFileSync(join(tools, 'Installed.pm'), '1')
     const source = join(import.meta.dirname, '../testing/without-ptrace.c')
     await execa('cc', ['-o', join(tools, 'without-ptrace'), source])
     // The isolated engine reaches no Debian mirror.
@@ -142,12 +144,12 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
     expect(await tryRights(engine, image, RIGHTS[1]!)).toEqual({})
   })
 
-  test('a script whose package is missing in the engine runs in real time', async () => {
-    writeFileSync(join(tools, 'Installed.pm'), '1')
-    const script = `require '${tools}/Installed.pm'; exec 'node', 'once.mjs'`
-    writeFileSync(join(cwd, 'node.pl'), script)
-    symlinkSync('/usr/bin/perl', join(tools, 'perl'))
-    const words = ['--program', 'perl node.pl', ...PROGRAM.slice(2), '--time-limit', '1']
+  test.each([
+    ['at its start', "require 'PACKAGE'; exec 'node', 'once.mjs'"],
+    ['later', "fork or exec 'node', 'once.mjs'; sleep 1; require 'PACKAGE'; wait"],
+  ])('a script that misses a package in the engine %s runs in real time', async (_, script) => {
+    writeFileSync(join(cwd, 'node.pl'), script.replace('PACKAGE', join(tools, 'Installed.pm')))
+    const words = ['--program', 'perl node.pl', ...PROGRAM.slice(2), '--time-limit', '2']
     const { exitCode, all } = await inEngine('test', ...words)
     expect(all).toMatch(/running in real time: n\d/)
     expect(exitCode, all).toBe(0)
