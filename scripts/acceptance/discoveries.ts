@@ -21,7 +21,10 @@ const expectations: Readonly<Record<string, Expectation>> = {
   },
   'bullmq-postgres-promote-runs-job-twice': { shows: /^ran-after-removal:/ },
   'bullmq-postgres-successful-job-fails': { shows: /^failed: .*although its handler returned/ },
-  'dbos-crash-on-checkout': { shows: /ended with exit code 1.*terminating connection/ },
+  'dbos-crash-on-checkout': {
+    shows: /ended with exit code 1.*terminating connection/,
+    rate: { violations: 2, runs: 3 },
+  },
   'dbos-dequeued-workflow-never-runs': { shows: /^unfinished:/ },
   'galera-savepoint-replicates-undone-rows': { shows: /^incompatible-order:/ },
   'garage-interrupted-put-deletes-object': { shows: /^stale-read:/ },
