@@ -87,3 +87,12 @@ test('a finding stays open while one of its failing seeds is still being run aga
   })
   expect(finding.state).toBe('fixed')
 })
+
+test.each([
+  ['never', Infinity, 100],
+  ['in 1 of 80 runs', 80, 500],
+])('the rate of a finding that comes back %s is measured within bounds', async (_, every, runs) => {
+  const findings = open()
+  findings.add(showing('lost', 'kill'), [])
+  expect(await repeatAll(findings, (nth) => nth % every === 0)).toBe(runs)
+})

@@ -26,9 +26,9 @@ import type { Violation } from '../minimize/violation.ts'
 
 /**
  * A finding is repeated to measure its rate until it has reproduced `violations` times, but at most `runs` times per
- * session.
+ * session. Each violation earns `runsPerViolation` more, so that a finding which does not come back is given up early.
  */
-const RATE_SAMPLE = { violations: 10, runs: 500 }
+const RATE_SAMPLE = { violations: 10, runs: 500, runsPerViolation: 100 }
 const KEPT_RUNS = 5
 /**
  * Some findings are so rare that proving a fix would take more than `needed` runs. Such a finding is closed as "gone", not
@@ -134,7 +134,8 @@ export class FindingTracker {
       // Limit the total number of repetitions, in case they never get a verdict.
       if (!isSeen) return misses + open < needed && repeats < 3 * needed
       const { violations } = finding.repeats
-      return violations + open < RATE_SAMPLE.violations && repeats < RATE_SAMPLE.runs
+      const limit = Math.min(RATE_SAMPLE.runs, RATE_SAMPLE.runsPerViolation * (violations + 1))
+      return violations + open < RATE_SAMPLE.violations && repeats < limit
     }
     const repeatsOf = (finding: CampaignFinding): number => this.tests.get(finding)!.repeats
     return this.open.filter(isNeeded).sort((a, b) => repeatsOf(a) - repeatsOf(b))[0]
