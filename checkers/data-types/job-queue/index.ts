@@ -20,6 +20,7 @@ import { withRules } from '../../core/rule.ts'
 import { jobQueueRules } from '../../rules/work.ts'
 import { defineOptions } from '../../shared/checker-options.ts'
 import { findClockShiftMs, hasClockFault } from '../../shared/clock-shift.ts'
+import { readEpisodes } from '../../shared/fault-events.ts'
 import { graceOption } from '../../shared/lifetime.ts'
 import { defineRuleChecker, type RuleContext } from '../../shared/rules.ts'
 import type { JobQueueCall, JobReport } from './calls.ts'
@@ -111,6 +112,22 @@ const judgeGroup = (
     : `${unended}; lower the rate, or raise grace-ms`
 }
 
+/** Names what at-least-once delivery allows, but a reader of a valid verdict would not expect. */
+const describeRetries = (
+  history: History,
+  { runs, abortedRuns, runsAfterSuccess }: Readonly<Record<string, number>> = {},
+): readonly string[] => {
+  if (readEpisodes(history).length === 0)
+    return runsAfterSuccess
+      ? [
+          `${runsAfterSuccess} of ${runs} runs repeated a job that had succeeded, although no fault was injected`,
+        ]
+      : []
+  return abortedRuns === 0
+    ? ['no worker died in the middle of a job, so the return of such a job was not tested']
+    : []
+}
+
 export const createJobQueueChecker = (graceMs: number): Checker =>
   withRules(Object.values(jobQueueRules), (history, limits) => {
     const trustsClocks = !hasClockFault(history)
@@ -126,6 +143,7 @@ export const createJobQueueChecker = (graceMs: number): Checker =>
     const idle = `too few jobs were unfinished at once to test the rule of ${idleModes.join(', ')}`
     const notes = [
       ...(idleModes.length > 0 ? [idle] : []),
+      ...(verdict.valid === true ? describeRetries(history, verdict.stats) : []),
       ...(trustsClocks
         ? []
         : ['overlaps, order and delays were not judged, because clock faults can expire claims']),

@@ -309,6 +309,18 @@ describe('edge cases', () => {
     })
   })
 
+  test('a note names repeated runs without a fault, and faults that have met no run', () => {
+    const value = { phase: 'inject', episode: 0 }
+    const kill: EventInput = { process: 'nemesis', type: 'info', f: 'kill', time: 0, value }
+    const findNotes = (text: string, ...faults: readonly EventInput[]) =>
+      check([...faults, ...toEvents(write(text, { states }), 1)]).notes
+    const twice = `${done}, start 1, end 1`
+    expect(findNotes(done)).toBeUndefined()
+    expect(findNotes(twice)).toEqual([expect.stringContaining('1 of 2 runs repeated a job')])
+    expect(findNotes(twice, kill)).toEqual([expect.stringContaining('no worker died')])
+    expect(findNotes('add 1, start 1, wait 200, start 1, end 1', kill)).toBeUndefined()
+  })
+
   test('overlaps and order are not judged after a clock fault', () => {
     const report = write('add 1, add 2, start 2, start 1, end 1, end 2', {
       states,

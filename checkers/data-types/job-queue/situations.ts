@@ -1,4 +1,4 @@
-/** Counts how often one group of jobs put each rule to the test. The names are those that `checkers/rules/work.ts` reads. */
+/** Counts how often one group of jobs put each rule to the test. `checkers/rules/work.ts` and the checker's notes read these names. */
 import { isBefore, type Job } from './jobs.ts'
 import { CLOCK_ERROR_MS, type Group, isContended, isWithinJobLease } from './safety.ts'
 
@@ -21,6 +21,8 @@ export const countSituations = (group: Group): Readonly<Record<string, number>> 
     jobs: countJobs(({ accepted }) => accepted),
     runs: runs.length,
     protectedRuns: runs.filter(({ job, start }) => isWithinJobLease(group, job, start)).length,
+    abortedRuns: runs.filter(({ end }) => end === undefined).length,
+    runsAfterSuccess: runs.filter(({ job, start }) => isBefore(job.success, start)).length,
     throws: runs.filter(({ end }) => end?.value.ok === false).length,
     refusals: countJobs(({ isRefused, duplicate }) => isRefused || duplicate),
     outcomes: countJobs(({ outcomes }) => outcomes.length > 0),
