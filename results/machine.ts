@@ -8,10 +8,18 @@ export const machine = z.object({
   kernel: z.string().exactOptional(),
   node: z.string().exactOptional().describe('the version of Node that ran the clients'),
   memory: z.string().exactOptional().describe('what the nodes of a real system saw'),
+  path: z.string().exactOptional().describe("the PATH of a program, or of the user's own clients"),
 })
 export type Machine = z.infer<typeof machine>
 
-const LABELS = { platform: '', processor: '', kernel: 'Linux ', node: 'Node ', memory: '' } as const
+const LABELS = {
+  platform: '',
+  processor: '',
+  kernel: 'Linux ',
+  node: 'Node ',
+  memory: '',
+  path: 'PATH=',
+} as const
 const FIELDS = Object.keys(LABELS) as readonly (keyof Machine)[]
 
 /** @example describeMachine({ platform: 'linux/arm64', kernel: '6.10.14' }) // 'linux/arm64, Linux 6.10.14' */

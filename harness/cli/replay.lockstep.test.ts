@@ -66,6 +66,7 @@ test('on another machine, a replay searches near a finding instead of calling it
   const { trials, finding } = JSON.parse((await schism('hunt', ...words, ...hunt)).stdout)
   const plan = JSON.parse(readFileSync(join(finding, 'plan.json'), 'utf8'))
   expect(plan.exactOn).toMatchObject({ kernel: release(), node: process.version })
+  expect(plan.exactOn.path).toContain('/usr/bin')
   const { seed } = trials.find(({ outcome }: { outcome: string }) => outcome === 'valid')
   const replay = (kernel: string) => {
     const changed = { ...plan, seed, exactOn: { ...plan.exactOn, kernel } }

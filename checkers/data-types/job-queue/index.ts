@@ -115,7 +115,7 @@ const judgeGroup = (
 /** Names what at-least-once delivery allows, but a reader of a valid verdict would not expect. */
 const describeRetries = (
   history: History,
-  { runs, abortedRuns, runsAfterSuccess }: Readonly<Record<string, number>> = {},
+  { runs, abortedRuns, runsAfterSuccess }: Readonly<Record<string, string | number>> = {},
 ): readonly string[] => {
   if (readEpisodes(history).length === 0)
     return runsAfterSuccess

@@ -106,6 +106,7 @@ class LockstepHost implements ProgramHost {
     this.contact = lockstep.contact
     this.facts = {
       cluster: 'made of processes on virtual time',
+      path: sandbox.env.PATH!,
       'variables passed to the program': sandbox.variables.passed.join(', ') || 'none',
       'variables withheld from the program': sandbox.variables.withheld.join(', ') || 'none',
     }

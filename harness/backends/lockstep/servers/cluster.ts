@@ -54,6 +54,7 @@ class ServerCluster {
   private readonly nodes: readonly ServerNode[]
   private readonly helpers: readonly ServerNode[]
   private readonly clients: GuestClients
+  private readonly clientPath: string | undefined
   private readonly faults: SupervisedFaults
   private readonly processes = this.describeProcesses()
   private readonly listeners = new Set<(line: PrintedLine) => void>()
@@ -66,6 +67,7 @@ class ServerCluster {
     private readonly request: ClusterRequest,
     { jails, ownNodes, program, seed }: ClusterPlan,
   ) {
+    this.clientPath = program.sandbox?.env.PATH
     this.all = jails.map(
       (plan) =>
         new ServerNode(plan, createJail(lockstep.supervisor, plan, jails), {
@@ -141,6 +143,7 @@ class ServerCluster {
       facts: {
         cluster: 'made of processes on virtual time',
         memory: `${NODE_MEMORY_GB} GB for each node`,
+        ...omitUndefined({ path: this.clientPath }),
         image: [...new Set(all.map(({ plan }) => plan.image.name))].join(', '),
       },
       contact,
