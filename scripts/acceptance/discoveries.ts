@@ -17,7 +17,7 @@ interface Expectation {
 const expectations: Readonly<Record<string, Expectation>> = {
   'bullmq-postgres-deadlock-fails-job': {
     shows: /^failed: .*although its handler returned/,
-    rate: { violations: 3, runs: 5 },
+    rate: { violations: 3, runs: 14 },
   },
   'bullmq-postgres-promote-runs-job-twice': { shows: /^ran-after-removal:/ },
   'bullmq-postgres-successful-job-fails': { shows: /^failed: .*although its handler returned/ },
