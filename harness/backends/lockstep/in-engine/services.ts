@@ -114,7 +114,8 @@ const runShell = async (
 ): Promise<number> => {
   const isInteractive = command === undefined
   const exec = await context.findContainer().exec({
-    Cmd: isInteractive ? ['bash', '-i'] : ['sh', '-c', command],
+    // The container's user has no name, which Debian's prompt would complain about.
+    Cmd: isInteractive ? ['env', 'PS1=\\W\\$ ', 'bash', '--norc', '-i'] : ['sh', '-c', command],
     WorkingDir: cwd,
     Env: [`SCHISM_CWD=${context.cwd}`, `TERM=${process.env.TERM ?? 'xterm'}`],
     Tty: isInteractive,
