@@ -255,7 +255,7 @@ const storyLines = (story: Story | undefined): readonly string[] => {
   const rows = story.rows.flatMap((row) => {
     const time = `  ${formatSeconds(row.at, 4).padStart(timeWidth)} s  `
     const parting = row.parting === undefined ? [] : [`↑ the runs part here: ${row.parting}`]
-    const tone = row.harm || row.kind === 'wrong' ? chalk.red : row.from ? chalk.reset : chalk.bold
+    const tone = row.harm || row.kind === 'wrong' ? chalk.red : row.from ? String : chalk.bold
     return [describeRow(row), ...parting]
       .flatMap((text) => wrapHard(text, WIDTH - time.length))
       .map((part, at) => (at === 0 ? chalk.dim(time) : ' '.repeat(time.length)) + tone(part))
