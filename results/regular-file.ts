@@ -13,11 +13,14 @@ import {
   type Stats,
   statSync,
 } from 'node:fs'
+import { dirname } from 'node:path'
 
 export interface FileRules {
   /** Whether to follow symbolic links. Set it only for a path that the user has named. */
   readonly followsLinks?: boolean
   readonly maxBytes?: number
+  /** A folder above the file, in which a stranger can create links. No folder between the two may be one. */
+  readonly root?: string
 }
 
 /** The default size limit. A Node string holds at most 512 MB, and parsing needs several times the size of the text. */
@@ -35,7 +38,10 @@ const requireRegular = (stats: Stats): void => {
 }
 
 /** Opens a regular file for reading, and returns its descriptor. @throws for any other kind of file, without naming the path */
-export const openRegularFile = (path: string, { followsLinks = false }: FileRules = {}): number => {
+export const openRegularFile = (path: string, rules: FileRules = {}): number => {
+  const { followsLinks = false, root = path } = rules
+  for (let folder = dirname(path); folder.length > root.length; folder = dirname(folder))
+    if (lstatSync(folder).isSymbolicLink()) throw new Error('found a symbolic link in its path')
   // Check the file's type before opening it, because merely opening a device can have side effects.
   requireRegular(followsLinks ? statSync(path) : lstatSync(path))
   // The file could be replaced between the check and the open. These flags and a second check guard against that race.

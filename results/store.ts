@@ -262,3 +262,7 @@ const failure = (path: string, what: string, error: unknown): StoreError => {
   const Failure = DISK_FAILURES.includes(code ?? '') ? DiskError : StoreError
   return new Failure(`${path} ${what}: ${hints[code ?? ''] ?? reason}`, { cause: error })
 }
+
+/** The path of a node's log in a folder of logs. No name can lead out of that folder. */
+export const locateLog = (folder: string, node: string): string =>
+  join(folder, `${encodeURIComponent(node)}.log`)

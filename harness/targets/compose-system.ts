@@ -31,6 +31,7 @@ import {
 import { buildNodeSpec, findHealthCommand, listTcpPorts, resolveImage } from './compose/spec.ts'
 import { reportVolumeDifferences } from './compose/volumes.ts'
 import describeClients, { findService, type SystemClientFields } from './compose-clients.ts'
+import { findSpecProblem, withContainerRules } from './container-rules.ts'
 import { completeSpec, listProbes } from './kubernetes/spec.ts'
 import { findPortInCommand } from './login.ts'
 import { NO_PORT, noClient } from './no-client.ts'
@@ -79,10 +80,10 @@ export const createComposeSystem = (
     const place = { service, node: service, participants: composed.participants }
     // Called only to validate the service's image before anything runs.
     resolveImage(file, service)
-    specs.set(
-      service,
-      buildNodeSpec(file, place, () => []),
-    )
+    const spec = buildNodeSpec(file, place, () => [])
+    const problem = findSpecProblem(spec)
+    if (problem) throw file.errorAt(['services', service, problem.key], problem.message)
+    specs.set(service, spec)
     reportVolumeDifferences(file, place)
   }
   requireConsent(file, specs, asked)
@@ -96,7 +97,7 @@ export const createComposeSystem = (
     services,
     canLead,
   }
-  const system = composed.system(describeClients(data, catalog))
+  const system = withContainerRules(file.file, composed.system(describeClients(data, catalog)))
   if (runs === 'commands' && !hasSeededRandomness)
     file.remark('the random numbers of the SDKs are not seeded, because this machine is not x86-64')
   for (const service of selection.tested)
@@ -108,7 +109,18 @@ export const createComposeSystem = (
   const clientsFile = join(import.meta.dirname, `compose-clients${extname(import.meta.filename)}`)
   const source = { file: clientsFile, data, protocol: client.client, command: client.argument }
   const defaults = runs === 'commands' ? describeTemplateDefaults : undefined
-  return { name: asked.name ?? file.name, system, remarks, variables, source, defaults }
+  const name = asked.name ?? file.name
+  const suggestReplicas = (nodes: number) => describeSingleReplicas(system, nodes)
+  return { name, system, remarks, variables, source, defaults, suggestReplicas }
+}
+
+/** Only the user knows whether a service is meant to run twice. One with a local database or lock is not. */
+const describeSingleReplicas = ({ members, sizes }: System, nodes: number): string | undefined => {
+  const serving = members(nodes).filter(({ serves }) => serves)
+  if (serving.length !== 1) return undefined
+  const { service } = serving[0]!
+  const how = sizes.allowed.includes(nodes + 1) ? 'add --nodes 2' : 'declare a second one'
+  return `${service} ran as one replica. If it has several in production, ${how} to find the races between them`
 }
 
 /** The names and the first port of each service, by which the clients of a whole project find it. */

@@ -82,6 +82,8 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
     system,
     program,
     defaults,
+    // Named nodes are declared, so a hunt keeps their number.
+    parameters: () => (names === undefined ? {} : { nodes: names.length }),
     catalog: { ...catalog, faults, workloads: new Map([[given.workload, workload]]) },
   }
 }

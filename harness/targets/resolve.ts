@@ -25,6 +25,7 @@ import { addDefinitions, isTest, withUserPlugIns } from '../judge/own-plug-ins.t
 import { checkDefinition, findPackage, importFile, looksLikeFile } from '../judge/user-file.ts'
 import type { System } from '../plugin/system.ts'
 import type { Test } from '../plugin/test.ts'
+import { withContainerRules } from './container-rules.ts'
 import { createHostsSystem } from './hosts-system.ts'
 import { withNamedPlugIn } from './named-plug-in.ts'
 import { createProgramSystem } from './program-system.ts'
@@ -36,6 +37,8 @@ export interface ResolvedSystem extends Target {
   readonly defaults?: (given: Partial<RunParameters>) => Partial<RunParameters>
   /** Those of the defaults that a hunt must keep, too. */
   readonly parameters?: (given: Partial<RunParameters>) => Partial<RunParameters>
+  /** Suggests more replicas, if a service that clients call has only one with this number of nodes. */
+  readonly suggestReplicas?: (nodes: number) => string | undefined
   /** Messages that tell the user how the run differs from the compose file. They are shown before the run. */
   readonly remarks: readonly string[]
 }
@@ -115,7 +118,7 @@ const findSystem = async (
     )
   checkDefinition('system', at(given), exports.default)
   const name = basename(given, extname(given))
-  const system = completeSystem(exports.default as System, source.file)
+  const system = withContainerRules(given, completeSystem(exports.default as System, source.file))
   const extended = addDefinitions(catalog, at(given), exports)
   return { ...addToCatalog({ name, system }, given, extended), source, remarks: [] }
 }
@@ -151,16 +154,15 @@ const findComposeSystem = async (
   const shell = { ...process.env, ...revealVariables(variables) }
   const [composed, files] = withFilesRead(() => createComposeSystem(given, catalog, shell))
   const added = addToCatalog(composed, userSystem, catalog)
-  const { source, remarks, defaults } = composed
+  const { source, remarks, defaults, system, suggestReplicas } = composed
   const spec = { ...added.spec, variables: hideVariables(composed.variables) }
-  // The timeout of a template's commands also holds in a hunt, which draws the rest of the defaults.
-  const parameters: ResolvedSystem['parameters'] =
-    defaults &&
-    ((given) => {
-      const { rate, operationTimeoutMs } = defaults(given)
-      return { rate, operationTimeoutMs }
-    })
-  return { ...added, spec, source, files, remarks, ...omitUndefined({ defaults, parameters }) }
+  // A hunt keeps the declared replicas, and the timeout of a template's commands. It draws the rest of the defaults.
+  const parameters: ResolvedSystem['parameters'] = (given) => {
+    const { rate, operationTimeoutMs } = defaults?.(given) ?? {}
+    return { nodes: system.sizes.default, ...omitUndefined({ rate, operationTimeoutMs }) }
+  }
+  const found = { ...added, spec, source, files, remarks, parameters, suggestReplicas }
+  return { ...found, ...omitUndefined({ defaults }) }
 }
 
 const findTestSystem = async (
@@ -176,7 +178,7 @@ const findTestSystem = async (
     ...found,
     source: { ...found.source, test: resolve(file) },
     defaults: () => ({ ...DEFAULT_TEST_PARAMETERS, ...test.parameters }),
-    parameters: () => test.parameters,
+    parameters: (asked) => ({ ...found.parameters!(asked), ...test.parameters }),
   }
 }
 
@@ -195,6 +197,9 @@ const addToCatalog = (
   userSystem: UserSystem,
   catalog: Catalog,
 ): Pick<ResolvedSystem, 'spec' | 'system' | 'catalog'> => {
+  // The name is a part of the names of runs and findings.
+  if (/[/\\\0]|^\.*$/.test(wanted))
+    throw new UsageError(`name ${JSON.stringify(wanted)}: expected a name, not a path`)
   const isTaken = catalog.systems.has(wanted) || listPlugInNames('systems').includes(wanted)
   const name = isTaken ? `own-${wanted}` : wanted
   return {

@@ -2,9 +2,9 @@
 
 import { createWriteStream } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
-import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
+import { locateLog } from '../../../results/store.ts'
 import { settleAll } from '../../base/promises.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
 import { joinFrames, splitFrames } from '../shared/engine/frames.ts'
@@ -23,7 +23,7 @@ export const saveLogs = async (
   await settleAll(
     nodes.map((node) =>
       callEngine(`save the log of ${node.name}`, () =>
-        pipeline(streamLog(node, since), createWriteStream(join(folder, `${node.name}.log`))),
+        pipeline(streamLog(node, since), createWriteStream(locateLog(folder, node.name))),
       ),
     ),
   )

@@ -1,7 +1,6 @@
 import {
   chmodSync,
   cpSync,
-  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -23,7 +22,7 @@ import {
   SHARED,
 } from './testing/branches.ts'
 import { caseSources, ensureCases } from './testing/cases.ts'
-import { runSupervised } from './testing/supervised.ts'
+import { mountHostPrograms, runSupervised } from './testing/supervised.ts'
 
 const solo = (name: string) => ['/cases', 'solo', name]
 const saved = [...caseSources.values()].join('').match(/(?<=^SOLO_CASE\()saved_\w+/gm)!
@@ -65,10 +64,7 @@ test('a restore brings back the files of an image that a branch has changed or r
     echo more >> changed; rm -r removed folder own; echo back > early`
   const counts = await runBranches(['sh', '-c', script], {
     jail: { image },
-    onJail: (supervisor) => {
-      for (const folder of ['/bin', '/lib', '/lib64', '/usr'].filter(existsSync))
-        supervisor.send('mount', { node: 0, source: `${folder}/`, target: folder })
-    },
+    onJail: mountHostPrograms,
   })
   expect(counts).toEqual(SHARED)
 })

@@ -97,6 +97,9 @@ const SPIN_LIMIT_MS = 10_000
 export const NODE_MEMORY_GB = Math.min(8, Math.max(1, Math.round(totalmem() / 2 / 2 ** 30)))
 /** Where the supervisor mounts the root folder of the process trees. */
 export const SANDBOX = '/sys'
+
+/** The folder of the sandbox whose entries a jail can mount, as in `supervisor/jails.c`. */
+export const MOUNTS = '/schism/mounts'
 /** After an interrupt, a turn of the supervisor may take this long. */
 const PATIENCE_MS = 1000
 

@@ -4,9 +4,9 @@
  */
 
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'
 import type { Schedule } from '../../../results/schedule.ts'
+import { locateLog } from '../../../results/store.ts'
 import { milliseconds, seconds, sleep } from '../../base/clock.ts'
 import { EnvironmentError, messageOf, NotReady } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
@@ -135,7 +135,7 @@ const simCluster = (request: SimRequest): RunningCluster => {
     saveLogs: async (folder) => {
       await log?.save(folder)
       for (const [name, lines] of parts.lines)
-        writeFileSync(join(folder, `${name}.log`), lines.map((line) => `${line}\n`).join(''))
+        writeFileSync(locateLog(folder, name), lines.map((line) => `${line}\n`).join(''))
     },
     down: async () => {
       for (const node of nodes.values()) node.kill()

@@ -7,6 +7,7 @@ import { splitAtColons } from '../../../results/platform.ts'
 import type { UsageError } from '../../base/errors.ts'
 import { addPasswordsIn, addSecretVariables } from '../../base/secrets.ts'
 import { findBestIssue } from '../../run/schedule/check.ts'
+import { whyNameInvalid } from '../container-rules.ts'
 import { type Manifests, readManifests } from '../kubernetes/manifests.ts'
 import type { ComposeDocument, YamlPath } from './document.ts'
 import { type EnvValues, readRawVariables, readVariables } from './dotenv.ts'
@@ -110,6 +111,8 @@ export class ComposeProject {
   service(name: string): ComposeService {
     const known = this.read.get(name)
     if (known !== undefined) return known
+    const wrongName = whyNameInvalid(name)
+    if (wrongName !== undefined) throw this.errorAt(['services', name], wrongName)
     const raw = this.sections.services[name]!
     const service = this.parsed(serviceSchema, raw, ['services', name])
     this.remarkKeys('', 'service', raw, name)

@@ -87,3 +87,49 @@ test.each([
     stderr: expect.stringContaining(`expected a regular file, found ${kind}`),
   })
 })
+
+test.each([
+  [
+    { volumes: [{ type: 'volume', source: 'v/../../etc', target: '/v' }] },
+    'volumes: found the name',
+  ],
+  [{ volumes: ['data/db:/v'] }, 'volumes: found the name "data/db"'],
+  [{ volumes: ['data:v'] }, 'volumes: found "v", expected an absolute path'],
+  [{ volumes: ['./conf:/v/..:ro'] }, 'volumes: cannot mount anything over the root folder'],
+  [{ tmpfs: ['run'] }, 'tmpfs: found "run", expected an absolute path'],
+  [{ working_dir: '../up' }, 'working_dir: found "../up"'],
+  [{ hostname: 'a\n1.2.3.4 b' }, 'hostname: found'],
+  [{ extra_hosts: ['b c:127.0.0.1'] }, 'extra_hosts: found'],
+  [{ command: ['echo', 'a\0b'] }, 'command: found a zero byte'],
+  [{ environment: { A: 'a\0B=b' } }, 'environment: found a zero byte'],
+  [{ image: '../containers/x' }, 'image: found "../containers/x"'],
+  [{ secrets: [{ source: 'socket', mode: 'rw' }] }, 'mode: expected a file mode'],
+])(
+  'the service %j is rejected before any backend sees it, as Docker would',
+  async (service, message) => {
+    const { exitCode, stderr } = await testService(service)
+    expect([exitCode, stderr]).toEqual([254, expect.stringContaining(message)])
+    expect(stderr).toMatch(/^schism: c.yml:1:\d+: [^\n]*$/)
+  },
+)
+
+test.each([
+  ['x/../../kept', 'found the name "x/../../kept"'],
+  ['..', 'found the name ".."'],
+  ['a-1', 'two nodes are named a-1'],
+  ['clients', 'a node cannot be named clients'],
+])('a helper named %s is rejected', async (name, message) => {
+  const services = { a: { image: 'a', scale: 2, depends_on: [name] }, [name]: { image: 'a' } }
+  writeFileSync(join(cwd, 'c.yml'), JSON.stringify({ services }))
+  const result = await commandIn({ cwd })(
+    ...split('test --compose c.yml --service a --client redis'),
+  )
+  expect(result).toMatchObject({ exitCode: 254, stderr: expect.stringContaining(message) })
+})
+
+test('the name of a system cannot be a path', async () => {
+  expect(await testService({}, '--name', '../x')).toMatchObject({
+    exitCode: 254,
+    stderr: expect.stringContaining('expected a name, not a path'),
+  })
+})

@@ -68,7 +68,14 @@ const hosts = z.union([
 ])
 
 /** A file mode. YAML parses a bare `0440` as octal; a quoted one is parsed as octal here. */
-const octal = z.union([z.number(), z.string().transform((digits) => Number.parseInt(digits, 8))])
+const octal = z
+  .union([
+    z.number(),
+    z.string().transform((digits) => Number.parseInt(digits.replace(/^0o/, ''), 8)),
+  ])
+  .refine((mode) => Number.isInteger(mode) && mode >= 0 && mode <= 0o7777, {
+    error: 'expected a file mode such as 0440',
+  })
 
 const grantDefaults = { target: undefined, mode: undefined, uid: undefined, gid: undefined }
 

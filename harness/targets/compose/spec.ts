@@ -15,6 +15,7 @@ import type {
   OwnedText,
   StartsAfter,
 } from '../../plugin/container.ts'
+import { whyImageInvalid } from '../container-rules.ts'
 import { readProjectFile } from './environment.ts'
 import { isRemoteBuildContext } from './paths.ts'
 import type { ComposeProject } from './read.ts'
@@ -53,8 +54,10 @@ export const buildNodeSpec = (
 export const resolveImage = (file: ComposeProject, name: string): Image => {
   const { image, build } = file.service(name)
   if (build === undefined) {
-    if (image !== undefined) return { reference: image }
-    throw file.errorAt(['services', name], 'expected image or build')
+    if (image === undefined) throw file.errorAt(['services', name], 'expected image or build')
+    const problem = whyImageInvalid(image)
+    if (problem !== undefined) throw file.errorAt(['services', name, 'image'], problem)
+    return { reference: image }
   }
   const path = ['services', name, 'build']
   const { context: folder, dockerfile = 'Dockerfile', dockerfile_inline: text, args = {} } = build

@@ -9,6 +9,7 @@ import { isAbsolute } from 'node:path'
 import { splitAtColons } from '../../../results/platform.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { BindMount, Copy, VolumeMount } from '../../plugin/container.ts'
+import { whyNameInvalid } from '../container-rules.ts'
 import type { ComposeProject } from './read.ts'
 import { countReplicas } from './select.ts'
 
@@ -159,13 +160,18 @@ const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
     const refuse = (message: string): never => {
       throw file.errorAt(['services', service, 'volumes', at], message)
     }
-    if (typeof volume === 'string') return parseShortMount(volume)
+    const named = (mount: Mount): Mount => {
+      const problem = mount.kind === 'volume' && mount.from && whyNameInvalid(mount.from)
+      if (problem) throw file.errorAt(['services', service, 'volumes'], problem)
+      return mount
+    }
+    if (typeof volume === 'string') return named(parseShortMount(volume))
     const { type, source, target, read_only: readOnly = false, tmpfs = {} } = volume
     switch (type) {
       case 'tmpfs':
         return { kind: 'tmpfs', from: undefined, to: target, readOnly, options: optionsOf(tmpfs) }
       case 'volume':
-        return { kind: 'volume', from: source, to: target, readOnly }
+        return named({ kind: 'volume', from: source, to: target, readOnly })
       case 'bind':
         if (source === undefined) return refuse('expected a source for the bind mount')
         return { kind: 'bind', from: source, to: target, readOnly }

@@ -55,7 +55,8 @@ const reportLine = z.tuple([z.string(), z.boolean()])
 /** Returns nothing if the node has written no reports, or has damaged them. @param root the node's root folder on this host */
 export const readNodeCoverage = (root: string): readonly (readonly [string, boolean])[] => {
   try {
-    const lines = `${readRegularFile(`${root}${COVERAGE_SCRIPT_PATH}.jsonl`)}`.trimEnd().split('\n')
+    const report = readRegularFile(`${root}${COVERAGE_SCRIPT_PATH}.jsonl`, { root })
+    const lines = `${report}`.trimEnd().split('\n')
     return lines.map((line) => reportLine.parse(JSON.parse(line)))
   } catch {
     return []

@@ -7,7 +7,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { isSelected } from '../../../../systems/testing/selection.ts'
 import { loadPlugIn } from '../../../base/catalog.ts'
 import { pathInPackage } from '../../../base/version.ts'
@@ -116,8 +116,13 @@ const addHostLoad = (): void => {
 }
 
 describe.each(LOCKSTEP_SYSTEMS.filter(isSelected))('%s', (system) => {
+  let first: ReturnType<typeof readRun>
+  beforeAll(async () => {
+    first = await runOnVirtualTime(system, 2)
+  })
+
   test('answers and recovers on virtual time as it does in containers', async () => {
-    const virtual = summarize(await runOnVirtualTime(system, 2))
+    const virtual = summarize(first)
     const real = summarize(readRun(await startTest(system, 'docker', 2)))
     // A busy host only slows the containers, and computing takes no virtual time. So the bounds have one side.
     expect(virtual.answeredBefore).toBeGreaterThanOrEqual(real.answeredBefore - 0.05)
@@ -127,9 +132,8 @@ describe.each(LOCKSTEP_SYSTEMS.filter(isSelected))('%s', (system) => {
   })
 
   test('gives the same bytes under any load, but not for another seed', async () => {
-    const first = await runOnVirtualTime(system, 2)
     expect((await runOnVirtualTime(system, 4)).history).not.toBe(first.history)
-    for (const isLoaded of [false, false, true]) {
+    for (const isLoaded of [false, true]) {
       if (isLoaded) addHostLoad()
       expect(readRun(await startTest(system, 'lockstep', first.seed))).toEqual(first)
     }

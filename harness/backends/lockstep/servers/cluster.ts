@@ -1,9 +1,9 @@
 /** Assembles a cluster of real servers under the supervisor, with its capabilities. */
 
 import { mkdir, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../../../results/defined.ts'
+import { locateLog } from '../../../../results/store.ts'
 import { milliseconds, sleep } from '../../../base/clock.ts'
 import { succeeds } from '../../../base/promises.ts'
 import type { ReportedClock } from '../../../plugin/capabilities/clocks.ts'
@@ -127,7 +127,7 @@ class ServerCluster {
     const { supervisor } = this.lockstep
     if (!hasAssertions && !hasTemplate(system)) return
     const file = root + findSdkFile(system)
-    const load = () => loadSdkFile(supervisor.toHostPath(file))
+    const load = () => loadSdkFile(supervisor.toHostPath(file), supervisor.toHostPath(root))
     await supervisor.readFiles(file, load, (loaded) => addSdkFile(this.assertions, node, loaded))
   }
 
@@ -174,7 +174,7 @@ class ServerCluster {
       saveLogs: async (folder) => {
         await mkdir(folder, { recursive: true })
         const logs = clients.log.count > 0 ? [...all, { name: CLIENTS, log: clients.log }] : all
-        for (const { name, log } of logs) await writeFile(join(folder, `${name}.log`), log.format())
+        for (const { name, log } of logs) await writeFile(locateLog(folder, name), log.format())
       },
       down: async () => void (await supervisor.close()),
     }

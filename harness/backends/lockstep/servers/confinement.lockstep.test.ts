@@ -3,7 +3,6 @@ import { once } from 'node:events'
 import {
   chmodSync,
   cpSync,
-  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -18,10 +17,8 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { ensureSupervisor } from '../build.ts'
 import type { Supervisor } from '../supervisor.ts'
 import { ensureCases, runCases } from '../testing/cases.ts'
-import { runSupervised, type SupervisedOptions } from '../testing/supervised.ts'
+import { mountHostPrograms, runSupervised, type SupervisedOptions } from '../testing/supervised.ts'
 import { withTwoNodes } from '../testing/two-nodes.ts'
-
-const LIBRARIES = ['/bin', '/lib', '/lib64', '/usr'].filter(existsSync)
 
 /** Makes an empty image, markers beside it, and a supervisor. An ordinary user could reach all of them. */
 const prepare = async (user: string) => {
@@ -49,8 +46,7 @@ const prepare = async (user: string) => {
 
   const run = (argv: readonly string[], before: (supervisor: Supervisor) => void = () => {}) => {
     const onJail: SupervisedOptions['onJail'] = (supervisor) => {
-      for (const path of LIBRARIES)
-        supervisor.send('mount', { node: 0, source: `/sys${path}`, target: path })
+      mountHostPrograms(supervisor)
       before(supervisor)
     }
     const jail = { image, user: 0, hasInit: false }
@@ -79,14 +75,33 @@ describe.each(['root', 'an ordinary user'])('if schism runs as %s', (user) => {
         (to: Supervisor) => to.send('write_file', { node: 0, path: '/file', mode: 0o600, content }),
         (to: Supervisor) =>
           to.send('write_file', { node: 0, path: '/folder/new', mode: 0o600, content }),
-        (to: Supervisor) =>
-          to.send('mount', { node: 0, source: '/sys/tmp', target: '/folder/place' }),
+        (to: Supervisor) => to.send('mount', { node: 0, source: 'usr', target: '/folder/place' }),
       ])
         await run(['/bin/true'], attack).catch(() => {})
       expect(readFileSync(join(markers, 'secret'), 'utf8')).toBe('untouched')
       expect(readdirSync(markers).toSorted()).toEqual(['secret', 'socket'])
     },
   )
+
+  test.each(['MARKERS', '../../..MARKERS', 'usr/../../../..MARKERS', '..', '.', ''])(
+    'the supervisor refuses to mount the source "%s"',
+    async (pattern) => {
+      const { markers, run } = await prepare(user)
+      const source = pattern.replace('MARKERS', markers)
+      await expect(
+        run(['/bin/ls', '/m'], (to) => to.send('mount', { node: 0, source, target: '/m' })),
+      ).rejects.toThrow('is not in the sandbox')
+    },
+  )
+
+  test('the supervisor writes a file of settings into no device', async () => {
+    const { run } = await prepare(user)
+    const file = { node: 0, path: '/dev/full', mode: 0o666, content: Buffer.from('text') }
+    // A write to this device would fail with "No space left on device".
+    await expect(run(['/bin/true'], (to) => to.send('write_file', file))).rejects.toThrow(
+      /cannot write \/dev\/full(?!: No space)/,
+    )
+  })
 
   test('a link at /proc does not uncover the settings of the kernel', async () => {
     const { image, run } = await prepare(user)

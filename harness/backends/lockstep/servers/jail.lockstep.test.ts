@@ -63,6 +63,14 @@ test('relative paths start at the root of the jail, and never change the host', 
   expect(readdirSync(join(root, host)).toSorted()).toEqual(['data', 'file', 'work'])
 })
 
+test("the name of a volume does not choose the volume's folder", async () => {
+  const host = createFolder()
+  writeFileSync(join(host, 'marker'), '')
+  const volumes = [{ name: `../../..${host}`, to: '/shared' }]
+  const { root } = await startJail({ settings: { volumes } })
+  expect(readdirSync(join(root, 'shared'))).toEqual([])
+})
+
 test('a mount inside another one is visible, also after the outer folder was emptied', async () => {
   const from = join(createFolder(), 'secret')
   writeFileSync(from, 'text')

@@ -12,11 +12,11 @@ import {
 import { dirname, join, resolve } from 'node:path'
 import { isInside } from '../../../../results/platform.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
-import type { NodeSpec } from '../../../plugin/container.ts'
+import type { NodeSpec, VolumeMount } from '../../../plugin/container.ts'
 import type { Peer } from '../../../plugin/members.ts'
 import { chooseDataFolder } from '../../shared/data-folder.ts'
-import { DATA_FOLDER, FIXED_VARIABLES } from '../program-sandbox.ts'
-import { SANDBOX, type Supervisor, type TreeSpec } from '../supervisor.ts'
+import { FIXED_VARIABLES } from '../program-sandbox.ts'
+import { MOUNTS, type Supervisor, type TreeSpec } from '../supervisor.ts'
 import type { ImageFiles } from './image-files.ts'
 import { readTree } from './local-files.ts'
 
@@ -41,11 +41,12 @@ export interface Jail {
   boot(): void
 }
 
-/** Shows a path of the sandbox in a jail. */
+/** Shows a file or folder of the sandbox in a jail. */
 interface Mount {
-  readonly path: string
+  /** Its name in `MOUNTS`. It consists of a kind and of indexes, so that no name from a user's file becomes a path. */
+  readonly name: string
   readonly target: string
-  /** A path on the host. If `path` is new, it starts as a copy of it. */
+  /** A path on the host. If the mount is new, it starts as a copy of it. */
   readonly source?: string | undefined
   readonly isEmptied?: true
 }
@@ -138,33 +139,38 @@ const chooseArgv = ({ spec: { argv, settings }, image }: JailPlan): readonly str
 const findWorkingFolder = ({ spec, image }: JailPlan): string =>
   toAbsolute(spec.settings?.workingFolder ?? image.settings.WorkingDir ?? '/')
 
-const locateData = ({ name }: Pick<Peer, 'name'>): string => `${DATA_FOLDER}/${name}`
+const locateMount = (name: string): string => `${MOUNTS}/${name}`
+
+const nameData = (node: number): string => `data-${node}`
+
+/** All jails that mount a volume get the same name for it. */
+const nameVolume = ({ name, isDataFolder }: VolumeMount, all: readonly JailPlan[]): string => {
+  if (isDataFolder) return nameData(all.findIndex(({ peer }) => peer.name === name))
+  const volumes = all.flatMap(({ spec }) => spec.settings?.volumes ?? [])
+  return `volume-${volumes.findIndex((other) => other.name === name)}`
+}
 
 /** Outer mounts come first, as in a container, because they would otherwise hide the inner ones. */
-const planMounts = (
-  { peer, spec, image }: JailPlan,
-  node: number,
-  data: string | undefined,
-): readonly Mount[] => {
+const planMounts = (plan: JailPlan, all: readonly JailPlan[]): readonly Mount[] => {
+  const { spec, image } = plan
+  const [node, data] = [all.indexOf(plan), findData(plan)]
   const { volumes = [], binds = [], memoryFolders = {}, emptyVolumes } = spec.settings ?? {}
-  const fromImage = (path: string, target: string): Mount => ({
-    path,
+  const fromImage = (name: string, target: string): Mount => ({
+    name,
     target,
     source: emptyVolumes ? undefined : findInImage(image, target),
   })
   const mounts: readonly Mount[] = [
-    { path: `/schism/memory/${node}-shm`, target: '/dev/shm', isEmptied: true },
-    ...(data ? [fromImage(locateData(peer), data)] : []),
-    ...volumes.map(({ name, to, isDataFolder }) =>
-      fromImage(isDataFolder ? locateData({ name }) : `/schism/volumes/${name}`, to),
-    ),
+    { name: `memory-${node}-shm`, target: '/dev/shm', isEmptied: true },
+    ...(data ? [fromImage(nameData(node), data)] : []),
+    ...volumes.map((volume) => fromImage(nameVolume(volume, all), volume.to)),
     ...binds.map(({ from, to }, nth) => ({
-      path: `/schism/binds/${node}-${nth}`,
+      name: `bind-${node}-${nth}`,
       target: to,
       source: realpathSync(from),
     })),
     ...Object.keys(memoryFolders).map((target, nth) => ({
-      path: `/schism/memory/${node}-${nth}`,
+      name: `memory-${node}-${nth}`,
       target,
       isEmptied: true as const,
     })),
@@ -222,14 +228,12 @@ export const createJail = (
   supervisor.createJail(node, hostname, { image: image.folder, user: uid, group: gid, hasInit })
   for (const name of listNames(plan)) supervisor.send('add_host_name', { node, name })
 
-  const data = findData(plan)
-  const mounts = planMounts(plan, node, data)
+  const mounts = planMounts(plan, all)
   supervisor.changeFiles(`create ${JSON.stringify(mounts)}`, () => {
-    for (const mount of mounts) createSource(supervisor.toHostPath(mount.path), mount)
+    for (const mount of mounts) createSource(supervisor.toHostPath(locateMount(mount.name)), mount)
   })
   const attach = (some: readonly Mount[]): void => {
-    for (const { path, target } of some)
-      supervisor.send('mount', { node, source: SANDBOX + path, target })
+    for (const { name, target } of some) supervisor.send('mount', { node, source: name, target })
   }
   attach(mounts)
   writeFiles(supervisor, plan, all)
@@ -246,14 +250,15 @@ export const createJail = (
     ...spec.env,
   }
   const folder = findWorkingFolder(plan)
-  const owner = { name: peer.name, folder: locateData(peer) }
+  const owner = { name: peer.name, folder: locateMount(nameData(node)) }
   return {
     tree: { node, argv: chooseArgv(plan), env, folder, owner },
     root: locateRoot(node),
-    dataFolder: data && locateData(peer),
+    dataFolder: findData(plan) && owner.folder,
     locateDisk: () => resolve('/', requireDisk(plan, all)),
     boot: () => {
-      for (const { path, isEmptied } of mounts) if (isEmptied) emptyFolder(supervisor, path)
+      for (const { name, isEmptied } of mounts)
+        if (isEmptied) emptyFolder(supervisor, locateMount(name))
       // Emptying a folder also removes the mounts inside it, such as a file of settings.
       attach(mounts.filter((mount) => isNested(mount, mounts)))
     },

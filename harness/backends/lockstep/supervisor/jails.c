@@ -8,6 +8,7 @@
 #include <sys/xattr.h>
 
 #define JAILS SANDBOX "/schism/jails"
+#define MOUNTS SANDBOX "/schism/mounts"
 
 /* Creates the missing folders above a path. The image's symbolic links stay inside `root`. */
 static void create_parents_in(int root, const char *path) {
@@ -36,7 +37,7 @@ int open_mount_point(const char *root_path, const char *path, bool is_folder) {
   return fd;
 }
 
-void mount_into_jail(const Node *node, const char *source, const char *target) {
+static void attach(const Node *node, const char *source, const char *target) {
   struct stat file;
   char place[32];
   /* A volume that is a copy of a link would lead to the host. */
@@ -48,13 +49,25 @@ void mount_into_jail(const Node *node, const char *source, const char *target) {
   close(fd);
 }
 
+/* Only an entry of MOUNTS can be a source, so no mistake in schism can show a folder of the host. */
+void mount_into_jail(const Node *node, const char *name, const char *target) {
+  char source[sizeof MOUNTS + NAME_MAX + 1];
+  if (!*name || *name == '.' || strchr(name, '/') || strlen(name) > NAME_MAX)
+    fail("cannot mount %s, which is not in the sandbox", name);
+  snprintf(source, sizeof source, MOUNTS "/%s", name);
+  attach(node, source, target);
+}
+
 /* A path that ends with a slash becomes a folder. */
 void write_into_jail(const Node *node, const char *path, mode_t mode, Bytes content) {
   int root = open(node->jail->root, O_PATH | O_CLOEXEC);
   create_parents_in(root, path);
   if (path[strlen(path) - 1] != '/') {
     int fd = open_in_root(root, path, O_WRONLY | O_CREAT | O_TRUNC | O_NONBLOCK, mode & 07777);
-    if (fd < 0 || write(fd, content.data, content.size) < 0 || fchmod(fd, mode))
+    struct stat file;
+    /* Otherwise a compose file could write to the user's terminal through /dev/tty. */
+    bool is_regular = fd >= 0 && !fstat(fd, &file) && S_ISREG(file.st_mode);
+    if (!is_regular || write(fd, content.data, content.size) < 0 || fchmod(fd, mode))
       fail("cannot write %s", path);
     close(fd);
   }
@@ -89,8 +102,8 @@ static void mount_root(Node *node, const char *image) {
   char devices[64];
   snprintf(devices, sizeof devices, "%sdev", folder);
   create_devices(devices);
-  mount_into_jail(node, devices, "/dev");
-  mount_into_jail(node, SANDBOX "/sys", "/sys");
+  attach(node, devices, "/dev");
+  attach(node, SANDBOX "/sys", "/sys");
 }
 
 void create_jail(Node *node, JailSettings settings) {

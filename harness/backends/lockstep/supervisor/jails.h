@@ -21,7 +21,7 @@ typedef struct Jail {
 
 /* jails.c */
 void create_jail(Node *node, JailSettings settings);
-void mount_into_jail(const Node *node, const char *source, const char *target);
+void mount_into_jail(const Node *node, const char *name, const char *target);
 void write_into_jail(const Node *node, const char *path, mode_t mode, Bytes content);
 int open_mount_point(const char *root, const char *path, bool is_folder);
 const char *list_processes(const Tree *tree);

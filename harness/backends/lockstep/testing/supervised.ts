@@ -7,6 +7,7 @@ import type { Journal } from '../journal.ts'
 import {
   type JailSettings,
   type KernelDifference,
+  MOUNTS,
   type ProcessTree,
   Supervisor,
   type TreeSpec,
@@ -20,6 +21,8 @@ const ENV = { PATH: '/usr/local/bin:/usr/bin:/bin', LD_PRELOAD: '/dev/.preload.s
 /** On arm64, the AddressSanitizer of GCC 12 is slow to start and to end: it adds 17 s to each run in an emulator. */
 export const listSanitizers = (processor: string): readonly string[] => [
   '-g',
+  // Optimizing the instrumented code would take longer than all tests that run it.
+  '-O0',
   processor === 'arm64' ? '-fsanitize=undefined' : '-fsanitize=address,undefined',
   '-fno-sanitize-recover=all',
 ]
@@ -109,5 +112,13 @@ export const runSupervised = async (
     ns: clock.now(),
     digest,
     differences,
+  }
+}
+
+/** Shows the host's programs and libraries in jail 0, whose image has none. */
+export const mountHostPrograms = (supervisor: Supervisor): void => {
+  for (const name of ['bin', 'lib', 'lib64', 'usr'].filter((one) => existsSync(`/${one}`))) {
+    supervisor.bind(`/${name}`, `${MOUNTS}/${name}`)
+    supervisor.send('mount', { node: 0, source: name, target: `/${name}` })
   }
 }

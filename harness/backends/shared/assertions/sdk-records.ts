@@ -123,12 +123,13 @@ const parseJson = (text: string): unknown => {
 /**
  * Returns the bytes of a node's file, which are none if it is missing, or why it cannot be read. Of a file that is too large,
  * it returns enough for `addSdkFile` to notice. It is synchronous, because virtual time would pass while a thread pool works.
+ * @param root the root folder of an untrusted node
  */
-export const loadSdkFile = (path: string): Buffer | string => {
+export const loadSdkFile = (path: string, root = path): Buffer | string => {
   if (!existsSync(path)) return Buffer.alloc(0)
   let descriptor: number | undefined
   try {
-    descriptor = openRegularFile(path)
+    descriptor = openRegularFile(path, { root })
     const bytes = Buffer.allocUnsafe(Math.min(fstatSync(descriptor).size, MAX_FILE_BYTES + 1))
     return bytes.subarray(0, readSync(descriptor, bytes))
   } catch (error) {

@@ -2,9 +2,9 @@
 
 import { existsSync, readdirSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import type { Observation } from '../../../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../../../results/defined.ts'
+import { locateLog } from '../../../../results/store.ts'
 import { milliseconds, sleep } from '../../../base/clock.ts'
 import { EnvironmentError, NotReady } from '../../../base/errors.ts'
 import { hasSignals } from '../../../base/platform.ts'
@@ -150,7 +150,7 @@ class ProcessCluster {
       saveLogs: async (folder) => {
         await router.log.save(folder)
         for (const { name, errors } of this.all)
-          await writeFile(join(folder, `${name}.log`), errors.text)
+          await writeFile(locateLog(folder, name), errors.text)
       },
       down: async () => {
         router.close()
