@@ -1,12 +1,15 @@
 /**
- * `npm run release:check`: builds and packs both packages, and checks them with publint and attw ("Are the types wrong?"). It then
- * builds the image `schism:VERSION`, and finds a bug with it. `--no-image` skips that, and NODE_IMAGE names another base image.
+ * `npm run release:check`: builds and packs both packages, and checks them with publint and attw ("Are the types wrong?"). It also
+ * requires that every check of the acceptance run has passed on this engine, builds the image `schism:VERSION`, and finds a bug
+ * with it. `--only-packages` skips these steps, and NODE_IMAGE names another base image.
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { build, installDocsTools, root, run } from './setup.mjs'
 
 if (!process.argv.includes('--no-build')) build()
+const isRelease = !process.argv.includes('--only-packages')
+if (isRelease) run(process.execPath, ['--import', 'tsx', 'scripts/acceptance/main.ts', '--list'])
 installDocsTools()
 
 const folder = 'node_modules/.cache/release'
@@ -28,7 +31,7 @@ for (const source of ['.', './packages/check']) {
   tool(`attw ${tarball} --profile esm-only --exclude-entrypoints ${dual.join(' ')}`)
 }
 
-if (!process.argv.includes('--no-image')) {
+if (isRelease) {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json')))
   const image = `schism:${version}`
   const base = process.env.NODE_IMAGE ? ['--build-arg', 'NODE_IMAGE'] : []

@@ -20,7 +20,8 @@ import {
   toConfigName,
   toOptionName,
 } from '../results/run-parameters.ts'
-import { describeAcceptance } from './acceptance/describe.ts'
+import { describeLastRun } from './acceptance/describe.ts'
+import { listParts } from './acceptance/parts.ts'
 import { describeDifferences } from './differences.ts'
 import { generatePlanTypes } from './fault-plans.ts'
 import { describeHuntedProjects } from './hunted-projects.ts'
@@ -34,7 +35,7 @@ import { describeReferenceSystems } from './track-record.ts'
 const folder = join(import.meta.dirname, '..', 'docs')
 
 const describePlugIns = async (catalog: Catalog): Promise<string> => {
-  const { dates, knownFailures } = await describeAcceptance()
+  const dates = new Map((await listParts()).map((part) => [part.name, describeLastRun(part)]))
   const fold = (kind: string, plugins: ReadonlyMap<string, { summary: string }>): string[] => [
     `<details><summary>${plugins.size} ${kind}</summary>`,
     '',
@@ -58,9 +59,6 @@ const describePlugIns = async (catalog: Catalog): Promise<string> => {
       ]),
     ),
     '',
-    ...(knownFailures.length === 0
-      ? []
-      : [...formatTable(['system', 'check that is known to fail', 'why'], knownFailures), '']),
     // Skip the reference systems (those with a `program`), whose options are listed in reference-systems.md.
     ...foldOptions('systems', catalog.systems, ({ program, options }) =>
       program === undefined ? options : undefined,

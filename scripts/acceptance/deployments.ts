@@ -15,7 +15,7 @@ const runScript = (name: string, argv: readonly string[], examples: readonly str
 export const deployments: Part = {
   name: 'deployments',
   // `schism clean` also removes unnamed images and cached disks, which another check may be about to use.
-  runs: 'alone',
+  runsAlone: true,
   checks: [
     runScript('two controllers', [process.execPath, 'scripts/two-controllers.mjs'], []),
     runScript(

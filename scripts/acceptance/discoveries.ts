@@ -82,12 +82,12 @@ const discoveries = [...discoveryPages]
     }))
   })
 
-export const listDiscoveryChecks = (system: string, sources: readonly string[]): readonly Check[] =>
+export const listDiscoveryChecks = (system: string): readonly Check[] =>
   discoveries
     .filter((discovery) => discovery.system === system)
     .map(({ name, argv, seed, runs, plan, shows, rate }) => ({
       name,
-      digest: digest([...sources, ...(plan === undefined ? [] : [join(root, plan)])], [argv, seed]),
+      digest: digest(plan === undefined ? [] : [join(root, plan)], [argv, seed]),
       run: async (context) => {
         const shown = await runUntilReproduced(context, {
           argv,

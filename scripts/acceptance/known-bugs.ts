@@ -31,11 +31,11 @@ const replay = async (context: Context, name: string, bug: KnownBug): Promise<Ou
   return { passed: control.outcome === 'valid', note: `${note}; control: ${describeRun(control)}` }
 }
 
-export const listKnownBugChecks = (system: string, sources: readonly string[]): readonly Check[] =>
+export const listKnownBugChecks = (system: string): readonly Check[] =>
   bugs
     .filter(([, bug]) => bug.system === system)
     .map(([name, bug]) => ({
       name: `known bug ${name}`,
-      digest: digest(sources, readInputs(name)),
+      digest: digest([], readInputs(name)),
       run: (context) => replay(context, name, bug),
     }))

@@ -4,58 +4,78 @@ import { parseArgs } from 'node:util'
 import { removeLeftovers } from '../../harness/backends/docker/docker.ts'
 import { openEngine } from '../../harness/backends/shared/engine/engine.ts'
 import { requirePlugIn } from '../../harness/base/catalog.ts'
-import type { Part } from './part.ts'
+import { messageOf } from '../../harness/base/errors.ts'
+import { describeStatus, describeTotals } from './describe.ts'
 import { listParts } from './parts.ts'
-import { findState, listOpenChecks, RECORDS, readRecord } from './records.ts'
+import { RECORDS, readStatuses, sortOldestFirst } from './records.ts'
 import { runChecks } from './run.ts'
-import { root } from './sources.ts'
+import { describeCommit, digestEngine, root } from './sources.ts'
 
 const USAGE = `npm run acceptance -- [OPTION…] [PART…]
 
-Runs the checks whose record in corpus/acceptance/ is missing, stale or failed.
+Runs the checks whose result in corpus/acceptance/ is missing, stale or failed, the oldest first.
 After Ctrl-C, the same command resumes. Without a part, it takes all.
+Exits with 0 if every check has passed on this engine, and with --minutes if none has failed on it.
 
-  --again       also run the checks that have a fresh result
+  --again       also run the checks that have passed on this engine
+  --minutes N   repeat the oldest checks that fit into this time
   --check TEXT  take only the checks whose name contains this text
-  --jobs N      parts in containers at the same time [default: 3]
+  --jobs N      checks at the same time [default: 3]
   --list        show the state of each check, and run nothing`
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: {
-    again: { type: 'boolean', default: false },
-    check: { type: 'string', default: '' },
-    jobs: { type: 'string', default: '3' },
-    list: { type: 'boolean', default: false },
-    help: { type: 'boolean', default: false },
-  },
+const parsePositive = (option: string, text: string): number => {
+  if (Number(text) > 0) return Number(text)
+  throw new Error(`--${option} ${text}: expected a positive number`)
+}
+
+const readRequest = async () => {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: {
+      again: { type: 'boolean', default: false },
+      minutes: { type: 'string' },
+      check: { type: 'string', default: '' },
+      jobs: { type: 'string', default: '3' },
+      list: { type: 'boolean', default: false },
+      help: { type: 'boolean', default: false },
+    },
+  })
+  const all = new Map((await listParts()).map((part) => [part.name, part]))
+  const names = positionals.length > 0 ? positionals : [...all.keys()]
+  const parts = names.map((name) => requirePlugIn('part', all, name))
+  if (!parts.some(({ checks }) => checks.some(({ name }) => name.includes(values.check))))
+    throw new Error(`--check ${values.check}: no check has this in its name; --list shows all`)
+  const { minutes, jobs } = values
+  const limitMs = minutes === undefined ? undefined : parsePositive('minutes', minutes) * 60_000
+  return { ...values, parts, limitMs, jobs: parsePositive('jobs', jobs) }
+}
+
+const request = await readRequest().catch((error: unknown) => {
+  console.error(`acceptance: ${messageOf(error)}`)
+  return process.exit(254)
 })
-if (values.help) {
+if (request.help) {
   console.log(USAGE)
   process.exit(0)
 }
 
-const all = new Map((await listParts()).map((part) => [part.name, part]))
-// The small parts come first, so that an interrupted run has completed as many as possible.
-const parts =
-  positionals.length > 0
-    ? positionals.map((name) => requirePlugIn('part', all, name))
-    : [...all.values()].toSorted((a, b) => a.checks.length - b.checks.length)
-
-const isNamed = ({ name }: { readonly name: string }): boolean => name.includes(values.check)
-const listOpen = (part: Part) => listOpenChecks(part, readRecord(part.name)).filter(isNamed)
+const { parts, jobs, limitMs } = request
+const engine = digestEngine()
+const readAll = () => parts.flatMap((part) => readStatuses(part, engine))
+const readNamed = () => readAll().filter(({ check }) => check.name.includes(request.check))
 
 const interruption = new AbortController()
-if (!values.list) {
+if (!request.list) {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
     process.on(signal, () => interruption.abort())
-  const work = parts.map((part) => ({
-    part,
-    checks: values.again ? part.checks.filter(isNamed) : listOpen(part),
-  }))
-  console.log(`${work.flatMap(({ checks }) => checks).length} checks to run`)
-  await runChecks(work, {
-    jobs: Number(values.jobs),
+  const isRepeated = request.again || limitMs !== undefined
+  const checks = readNamed().filter(({ state }) => isRepeated || state !== 'passed')
+  console.log(`${limitMs ? 'at most ' : ''}${checks.length} checks to run`)
+  await runChecks(sortOldestFirst(checks), {
+    jobs,
+    limitMs,
+    commit: describeCommit(),
+    engine,
     records: RECORDS,
     output: join(root, 'results/runs/acceptance'),
     signal: interruption.signal,
@@ -69,9 +89,9 @@ if (interruption.signal.aborted) {
   console.log('Interrupted. The same command without --again resumes.')
   process.exit(130)
 }
-for (const part of parts)
-  for (const check of values.list ? part.checks.filter(isNamed) : listOpen(part))
-    console.log(`${findState(check, readRecord(part.name)).padEnd(14)}${part.name}: ${check.name}`)
-const accepted = parts.filter((part) => listOpenChecks(part, readRecord(part.name)).length === 0)
-console.log(`${accepted.length} of ${parts.length} parts are accepted`)
-process.exitCode = parts.some((part) => listOpen(part).length > 0) ? 1 : 0
+const named = readNamed()
+const failed = named.filter(({ state }) => state === 'failed')
+for (const status of request.list ? named : failed) console.log(describeStatus(status))
+for (const line of describeTotals(readAll())) console.log(line)
+const open = limitMs === undefined ? named.filter(({ state }) => state !== 'passed') : failed
+process.exitCode = open.length > 0 ? 1 : 0

@@ -22,10 +22,8 @@ export interface Context {
 /** The unit that is recorded, and at which an interrupted run resumes. */
 export interface Check {
   readonly name: string
-  /** Changes when the recorded result no longer says anything about the files of the part. */
+  /** A digest of what the check depends on besides the engine: its test file, its plan, its project. */
   readonly digest: string
-  /** Why this check may fail, and which issue covers that. */
-  readonly knownFailure?: string | undefined
   run(context: Context): Promise<Outcome>
 }
 
@@ -33,11 +31,6 @@ export interface Check {
 export interface Part {
   readonly name: string
   readonly checks: readonly Check[]
-  /** The number of checks that may fail. */
-  readonly mayFail?: number
-  /**
-   * Most parts wait for containers, and a few of them run at once. A part that waits for no clock runs `in the background`, at
-   * a low priority. A part that would disturb others runs `alone`, after them.
-   */
-  readonly runs?: 'in the background' | 'alone'
+  /** Checks of several parts run at once. Those of this part would disturb the others. */
+  readonly runsAlone?: true
 }

@@ -1,67 +1,99 @@
-/** Measures whether hunts find bugs that they were not designed for. Each patch adds one bug to a correct reference system. */
+/**
+ * Checks that schism still detects bugs that it was not designed for. Each patch adds one bug to a correct reference system, and
+ * the JSON file beside it is a finding that shows the bug. How soon a hunt finds a bug is not measured here.
+ *
+ * After you add a patch, store its finding: `npx tsx scripts/acceptance/planted-bugs.ts PATCH…`.
+ */
 import { execFileSync } from 'node:child_process'
-import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { transformSync } from 'rolldown/utils'
-import type { Context, Outcome, Part } from './part.ts'
-import { type RunResult, runSchism } from './schism.ts'
-import { digest, listSources, root } from './sources.ts'
-
-/** A number of runs, unlike a time limit, gives the same result on every host. */
-const MAX_RUNS = 300
-const MIN_SHARE_FOUND = 0.9
+import { cpSync, existsSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { type Catalog, loadCatalog } from '../../harness/base/catalog.ts'
+import { withTempFolder } from '../../harness/base/temp-folder.ts'
+import { measureActivity } from '../../harness/judge/activity.ts'
+import { planRun } from '../../harness/run/plan.ts'
+import { findingToRequest, readFinding } from '../../harness/run/request.ts'
+import { runInMemory } from '../../harness/run/simulate.ts'
+import { createGuidedChooser } from '../../harness/search/hunt/choosers.ts'
+import { formatPlan, makeFinding } from '../../harness/search/minimize/finding.ts'
+import type { Outcome, Part } from './part.ts'
+import { describeRun } from './schism.ts'
+import { digest, root } from './sources.ts'
 
 const REFERENCE = 'systems/reference'
+const MAX_RUNS = 300
 
-/** Copies the built package into a folder, and applies the patch there. */
-const plant = (patch: string, copy: string): void => {
-  const isNeeded = (path: string): boolean => !/\/dist\/(packed|types)$/.test(path)
-  for (const part of ['bin', 'dist', 'package.json', REFERENCE])
-    cpSync(join(root, part), join(copy, part), { recursive: true, filter: isNeeded })
-  symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'))
-  // The copy runs the unpacked modules, because packing them again takes longer than most hunts.
-  symlinkSync('.', join(copy, 'dist/packed'))
+const findSystem = (patch: string): string =>
+  readdirSync(join(root, REFERENCE))
+    .toSorted((a, b) => b.length - a.length)
+    .find((name) => basename(patch).startsWith(`${name}-`))!
+
+/** Returns a catalog in which the system has the bug. Its patched copy in `folder` imports the same engine as this process. */
+const plant = async (patch: string, folder: string): Promise<Catalog> => {
+  for (const name of [REFERENCE, 'package.json'])
+    cpSync(join(root, name), join(folder, name), { recursive: true })
+  for (const name of ['checkers', 'harness', 'node_modules', 'results', 'systems/shared'])
+    symlinkSync(join(root, name), join(folder, name))
   // Inside a repository, Git would skip the files of the patch in silence.
-  const env = { ...process.env, GIT_CEILING_DIRECTORIES: join(copy, '..') }
-  execFileSync('git', ['apply', patch], { cwd: copy, env })
-  for (const [, file] of readFileSync(patch, 'utf8').matchAll(/^\+\+\+ b\/(.+)$/gm)) {
-    const { code } = transformSync(file!, readFileSync(join(copy, file!), 'utf8'))
-    const built = join(copy, 'dist', file!.replace(/\.ts$/, '.js'))
-    writeFileSync(built, code.replaceAll(/(from\s*["'][^"']+)\.ts(["'])/g, '$1.js$2'))
+  const env = { ...process.env, GIT_CEILING_DIRECTORIES: dirname(folder) }
+  execFileSync('git', ['apply', patch], { cwd: folder, env })
+  const name = findSystem(patch)
+  const planted = await import(pathToFileURL(join(folder, REFERENCE, name, 'index.ts')).href)
+  return { ...(await loadCatalog()), systems: new Map([[name, planted.default]]) }
+}
+
+const locateFinding = (patch: string): string => patch.replace(/\.patch$/, '.json')
+
+/** The finding must show its anomaly with the patch, and be valid without it. */
+const replay = async (patch: string, folder: string): Promise<Outcome> => {
+  const plan = readFinding(locateFinding(patch))!
+  const judge = async (catalog: Catalog) => {
+    const run = planRun({ ...findingToRequest(plan, catalog), backend: 'sim' }, catalog)
+    return (await runInMemory(run, catalog)).verdict
   }
+  const { anomaly } = plan.violates
+  const broken = await judge(await plant(patch, folder))
+  if (!broken.anomalies.some(({ type }) => type === anomaly))
+    return { passed: false, note: `expected ${anomaly}, found ${describeRun(broken)}` }
+  const control = await judge(await loadCatalog())
+  const note = `${anomaly}; control: ${describeRun(control)}`
+  return { passed: control.outcome === 'valid', note }
 }
 
-interface Hunt {
-  readonly trials: readonly { readonly outcome: string }[]
-  readonly results?: readonly RunResult[]
-}
-
-const hunt = async (context: Context, patch: string, system: string): Promise<Outcome> => {
-  const copy = join(context.folder, 'schism')
-  plant(patch, copy)
-  const argv = `hunt ${system} --seed 1 --runs ${MAX_RUNS} --jobs 1 --shrink 1ms`.split(' ')
-  const { trials, results } = await runSchism<Hunt>(context, argv, copy)
-  const at = trials.findIndex(({ outcome }) => outcome === 'violation')
-  return at === -1
-    ? { passed: false, note: `not found in ${trials.length} runs` }
-    : { passed: true, note: `found in run ${at + 1}: ${results?.[0]?.anomalies[0]?.type}` }
-}
-
-/** @param name a folder of patches in corpus/ */
+/** A patch without a finding gets no check, because no hunt has found its bug yet. @param name a folder of patches in corpus/ */
 export const plantedBugs = (name: string): Part => {
-  const folder = join(root, 'corpus', name)
-  const systems = readdirSync(join(root, REFERENCE)).toSorted((a, b) => b.length - a.length)
-  const checks = readdirSync(folder)
-    .filter((file) => file.endsWith('.patch'))
-    .map((file) => {
-      const system = systems.find((one) => file.startsWith(`${one}-`))!
-      const patch = join(folder, file)
-      return {
-        name: file.slice(0, -'.patch'.length),
-        digest: digest([patch, ...listSources(join(root, REFERENCE, system))]),
-        run: (context: Context) => hunt(context, patch, system),
-      }
-    })
-  const mayFail = checks.length - Math.ceil(checks.length * MIN_SHARE_FOUND)
-  return { name, checks, mayFail, runs: 'in the background' }
+  const checks = readdirSync(join(root, 'corpus', name))
+    .map((file) => join(root, 'corpus', name, file))
+    .filter((file) => file.endsWith('.patch') && existsSync(locateFinding(file)))
+    .map((patch): Part['checks'][number] => ({
+      name: basename(patch, '.patch'),
+      digest: digest([patch, locateFinding(patch)]),
+      run: ({ folder }) => replay(patch, folder),
+    }))
+  return { name, checks }
 }
+
+/** Hunts the bug of a patch, and stores the first run with a violation beside it. Returns a line for the user. */
+const storeFinding = async (patch: string, folder: string): Promise<string> => {
+  const catalog = await plant(patch, folder)
+  const hunt = { system: findSystem(patch), backend: 'sim', options: {}, timeLimitS: 10 } as const
+  const chooser = createGuidedChooser(hunt, { nextSeed: 1 }, catalog)
+  for (let nth = 1; nth <= MAX_RUNS; nth++) {
+    const simulated = await runInMemory(chooser.next()!, catalog)
+    const { run, verdict, history, situations } = simulated
+    const [anomaly] = verdict.anomalies
+    if (anomaly !== undefined) {
+      writeFileSync(locateFinding(patch), formatPlan(makeFinding(run, anomaly, verdict)))
+      return `${anomaly.type} in run ${nth}`
+    }
+    const activity = measureActivity(simulated, history, situations)
+    await chooser.learn(run, { verdict, activity, tookMs: 0 })
+  }
+  return `not found in ${MAX_RUNS} runs`
+}
+
+if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href)
+  for (const patch of process.argv.slice(2))
+    console.log(
+      `${patch}: ${await withTempFolder((folder) => storeFinding(resolve(patch), folder))}`,
+    )

@@ -1,35 +1,23 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { KNOWN_FAILURES } from './known-failures.ts'
 import { listParts } from './parts.ts'
-import { findState, listOpenChecks, RECORDS, readRecord } from './records.ts'
+import { RECORDS, readRecord } from './records.ts'
 import { root } from './sources.ts'
 import { TESTS } from './tests.ts'
 
 const parts = await listParts()
 
-test.each(parts)(
-  'the record of $name is complete and fresh, and has no unexpected failure',
-  (part) => {
-    const record = readRecord(part.name)
-    const open = listOpenChecks(part, record).map(
-      (check) => `${check.name}: ${findState(check, record)}`,
-    )
-    expect(open, `run: npm run acceptance ${part.name}`).toEqual([])
-  },
-)
+// Stale and failed results block a release, not this suite. Otherwise nobody would commit a failure.
+test('every record can be read, and each of its attempts names a commit', () => {
+  const attempts = parts.flatMap(({ name }) => Object.values(readRecord(name)).flat())
+  expect(attempts.length).toBeGreaterThan(parts.length)
+  expect(attempts.filter(({ commit }) => !/^[0-9a-f]{8,}\+?$/.test(commit))).toEqual([])
+})
 
 test('every record belongs to a part', () => {
   const files = parts.map(({ name }) => `${name}.json`)
   expect(readdirSync(RECORDS).filter((file) => !files.includes(file))).toEqual([])
-})
-
-test('every known failure names a check and an issue', () => {
-  const declared = Object.values(KNOWN_FAILURES).flatMap((checks) => Object.values(checks))
-  const used = parts.flatMap(({ checks }) => checks.flatMap((check) => check.knownFailure ?? []))
-  expect(used.toSorted()).toEqual(declared.toSorted())
-  for (const reason of declared) expect(reason).toMatch(/issue \d+/)
 })
 
 test('the run includes every container test of a real system', () => {

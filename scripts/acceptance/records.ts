@@ -1,4 +1,4 @@
-/** The committed results of `npm run acceptance`: one file for each part, with one entry for each check. */
+/** The committed results of `npm run acceptance`: one file for each part, with every attempt of each check. */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -7,17 +7,23 @@ import { root } from './sources.ts'
 
 export const RECORDS = join(root, 'corpus/acceptance')
 
-const entry = z.strictObject({
+const attempt = z.strictObject({
   passed: z.boolean(),
-  on: z.iso.date(),
+  /** When it began. */
+  at: z.iso.datetime(),
   seconds: z.int().nonnegative(),
-  /** The digest of the files that the check was run with. */
+  /** As `describeCommit` gives it. */
+  commit: z.string(),
+  /** The digest of the engine. Old attempts have none; their commit is the one that recorded them. */
+  engine: z.string().nullable(),
+  /** The digest of the check's own inputs. */
   digest: z.string(),
   note: z.string(),
 })
-export type Entry = z.infer<typeof entry>
+export type Attempt = z.infer<typeof attempt>
 
-const partRecord = z.record(z.string(), entry)
+/** The attempts of each check, oldest first. */
+const partRecord = z.record(z.string(), z.array(attempt).min(1))
 export type PartRecord = z.infer<typeof partRecord>
 
 export const readRecord = (part: string, folder = RECORDS): PartRecord => {
@@ -25,31 +31,48 @@ export const readRecord = (part: string, folder = RECORDS): PartRecord => {
   return existsSync(file) ? partRecord.parse(JSON.parse(readFileSync(file, 'utf8'))) : {}
 }
 
-/** Adds one result, and drops the results of checks that no longer exist. */
-export const writeEntry = (part: Part, check: Check, added: Entry, folder = RECORDS): void => {
-  const record = { ...readRecord(part.name, folder), [check.name]: added }
-  const kept = part.checks.flatMap(({ name }) => (name in record ? [[name, record[name]]] : []))
+/** One attempt to a line, so that a diff shows only the new ones. */
+const formatAttempts = (name: string, attempts: readonly Attempt[]): string =>
+  `  ${JSON.stringify(name)}: [\n${attempts.map((one) => `    ${JSON.stringify(one)}`).join(',\n')}\n  ]`
+
+/** Adds an attempt after the earlier ones, and drops the checks that no longer exist. */
+export const addAttempt = (part: Part, check: Check, added: Attempt, folder = RECORDS): void => {
+  const record = readRecord(part.name, folder)
+  record[check.name] = [...(record[check.name] ?? []), added]
+  const kept = part.checks.flatMap(({ name }) =>
+    record[name] === undefined ? [] : [formatAttempts(name, record[name])],
+  )
   const file = join(folder, `${part.name}.json`)
   mkdirSync(folder, { recursive: true })
   // The rename keeps the record whole if the process is killed.
-  writeFileSync(`${file}.new`, `${JSON.stringify(Object.fromEntries(kept), null, 2)}\n`)
+  writeFileSync(`${file}.new`, `{\n${kept.join(',\n')}\n}\n`)
   renameSync(`${file}.new`, file)
 }
 
-export type State = 'missing' | 'stale' | 'passed' | 'known failure' | 'failed'
-
-export const findState = (check: Check, record: PartRecord): State => {
-  const found = record[check.name]
-  if (found === undefined) return 'missing'
-  if (found.digest !== check.digest) return 'stale'
-  if (found.passed) return 'passed'
-  return check.knownFailure === undefined ? 'failed' : 'known failure'
+export interface Status {
+  readonly part: Part
+  readonly check: Check
+  /** A result is stale if it is of another engine, or of other inputs. */
+  readonly state: 'missing' | 'stale' | 'passed' | 'failed'
+  readonly last: Attempt | undefined
+  /** The failed attempts with this engine and these inputs. */
+  readonly failures: number
 }
 
-/** The checks that keep a part from being accepted. */
-export const listOpenChecks = (part: Part, record: PartRecord): readonly Check[] => {
-  const having = (...states: readonly State[]): readonly Check[] =>
-    part.checks.filter((check) => states.includes(findState(check, record)))
-  const isTolerated = having('failed').length <= (part.mayFail ?? 0)
-  return isTolerated ? having('missing', 'stale') : having('missing', 'stale', 'failed')
+/** Compares the record of each check with the present code. @param engine the digest of the present engine */
+export const readStatuses = (part: Part, engine: string, folder = RECORDS): readonly Status[] => {
+  const record = readRecord(part.name, folder)
+  return part.checks.map((check) => {
+    const attempts = record[check.name] ?? []
+    const current = attempts.filter((one) => one.engine === engine && one.digest === check.digest)
+    const last = current.at(-1) ?? attempts.at(-1)
+    const failures = current.filter(({ passed }) => !passed).length
+    if (current.length === 0)
+      return { part, check, state: last ? 'stale' : 'missing', last, failures }
+    return { part, check, state: last!.passed ? 'passed' : 'failed', last, failures }
+  })
 }
+
+/** Missing results come first. */
+export const sortOldestFirst = (statuses: readonly Status[]): readonly Status[] =>
+  statuses.toSorted((a, b) => (a.last?.at ?? '').localeCompare(b.last?.at ?? ''))

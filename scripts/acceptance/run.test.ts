@@ -1,13 +1,15 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { dirname, join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
+import { describeStatus, describeTotals } from './describe.ts'
 import { parseCommands } from './discoveries.ts'
 import type { Check, Context, Part } from './part.ts'
-import { findState, listOpenChecks, readRecord } from './records.ts'
-import { runChecks } from './run.ts'
+import { addAttempt, readRecord, readStatuses, type Status, sortOldestFirst } from './records.ts'
+import { runChecks, type Settings } from './run.ts'
 import { runUntilReproduced } from './schism.ts'
-import { digest, listSystemSources, root } from './sources.ts'
+import { digest, digestEngine } from './sources.ts'
 
 const createFolder = (): string => {
   const folder = mkdtempSync(join(tmpdir(), 'schism-acceptance-'))
@@ -22,46 +24,89 @@ const check = (name: string, passed: boolean, more: Partial<Check> = {}): Check 
   ...more,
 })
 
-/** Runs a part, and returns its record. */
-const run = async (part: Part, signal = new AbortController().signal, output = createFolder()) => {
-  const records = createFolder()
-  const settings = { jobs: 2, records, output, signal, report: () => {} }
-  await runChecks([{ part, checks: part.checks }], settings)
-  return readRecord(part.name, records)
+/** Runs the checks of some parts, the oldest first. Returns their statuses afterwards. */
+const run = async (parts: readonly Part[], given: Partial<Settings> = {}) => {
+  const settings = {
+    jobs: 2,
+    commit: 'abc',
+    engine: 'first',
+    records: createFolder(),
+    output: createFolder(),
+    signal: new AbortController().signal,
+    report: () => {},
+    ...given,
+  }
+  const read = () => parts.flatMap((part) => readStatuses(part, settings.engine, settings.records))
+  await runChecks(sortOldestFirst(read()), settings)
+  return read()
 }
 
-const namesOf = (checks: readonly Check[]): readonly string[] => checks.map(({ name }) => name)
+const statesOf = (statuses: readonly Status[]) => statuses.map(({ state }) => state)
 
-test('the run goes on after a check fails or throws, and only those checks stay open', async () => {
+test('the run goes on after a check fails or throws, and the totals count both', async () => {
   const checks = [
     check('fails', false),
     check('throws', true, { run: () => Promise.reject(new Error('no image')) }),
-    check('known', false, { knownFailure: 'issue 1' }),
     check('passes', true),
   ]
-  const part = { name: 'etcd', checks }
-  const record = await run(part)
-  expect(checks.map((one) => findState(one, record))).toEqual([
-    'failed',
-    'failed',
-    'known failure',
-    'passed',
+  const statuses = await run([{ name: 'etcd', checks }])
+  expect(statesOf(statuses)).toEqual(['failed', 'failed', 'passed'])
+  expect(statuses[1]!.last).toMatchObject({ note: 'Error: no image', commit: 'abc' })
+  expect(describeTotals(statuses)).toEqual([
+    '3 of 3 results are of this engine: 1 passed, 2 failed. 0 are stale, and 0 missing',
+    '0 of 1 parts are accepted',
   ])
-  expect(record.throws?.note).toBe('Error: no image')
-  expect(namesOf(listOpenChecks(part, record))).toEqual(['fails', 'throws'])
 })
 
-test('a result is stale once the digest of its check changes, even a known failure', async () => {
-  const checks = [check('passes', true), check('known', false, { knownFailure: 'issue 1' })]
-  const record = await run({ name: 'etcd', checks })
-  for (const one of checks) expect(findState({ ...one, digest: 'second' }, record)).toBe('stale')
+test('a result is stale once the engine or the inputs of its check change', async () => {
+  const [records, part] = [createFolder(), { name: 'etcd', checks: [check('a', true)] }]
+  expect(describeTotals(await run([part], { records }))).toContain('1 of 1 parts are accepted')
+  const stale = readStatuses(part, 'second', records)
+  expect(describeStatus(stale[0]!)).toMatch(/^stale +etcd: a \(passed on .*, commit abc\)$/)
+  expect(describeTotals(stale)).toContain('0 of 1 parts are accepted')
+  const changed = { ...part, checks: [check('a', true, { digest: 'second' })] }
+  expect(statesOf(readStatuses(changed, 'first', records))).toEqual(['stale'])
 })
 
-test('a part accepts as many failures as it allows, and no more', async () => {
-  const part = { name: 'planted', checks: [check('a', false), check('b', false), check('c', true)] }
-  const record = await run(part)
-  expect(listOpenChecks({ ...part, mayFail: 2 }, record)).toEqual([])
-  expect(namesOf(listOpenChecks({ ...part, mayFail: 1 }, record))).toEqual(['a', 'b'])
+test('a pass does not overwrite a failure', async () => {
+  const records = createFolder()
+  await run([{ name: 'etcd', checks: [check('a', false)] }], { records })
+  const [status] = await run([{ name: 'etcd', checks: [check('a', true)] }], { records })
+  expect(readRecord('etcd', records).a!.map(({ passed }) => passed)).toEqual([false, true])
+  expect(describeStatus(status!)).toMatch(/^passed .*, after 1 failure\)$/)
+})
+
+test('with a time limit, the oldest checks that fit run first', async () => {
+  const [records, order] = [createFolder(), [] as string[]]
+  const past = { recent: ['2026-03', 1], long: ['2026-01', 7200], old: ['2026-02', 1] } as const
+  const checks = [...Object.keys(past), 'new'].map((name) =>
+    check(name, true, { run: async () => ({ passed: order.push(name) > 0, note: '' }) }),
+  )
+  const part = { name: 'etcd', checks }
+  for (const [nth, [month, seconds]] of Object.values(past).entries()) {
+    const [at, same] = [`${month}-01T00:00:00Z`, { commit: '', engine: null, digest: '', note: '' }]
+    addAttempt(part, checks[nth]!, { passed: true, at, seconds, ...same }, records)
+  }
+  await run([part], { records, limitMs: 3_600_000 })
+  expect(order).toEqual(['new', 'old', 'recent'])
+})
+
+test('checks of different parts overlap, except those of a part that runs alone', async () => {
+  const [running, company] = [new Set<string>(), [] as string[]]
+  const definePart = (name: string): Part => {
+    const work = async () => {
+      company.push([...running.add(name)].join('+'))
+      await setImmediate()
+      return { passed: running.delete(name), note: '' }
+    }
+    return {
+      name,
+      checks: [check('a', true, { run: work })],
+      ...(name === 'c' && { runsAlone: true }),
+    }
+  }
+  await run(['a', 'b', 'c', 'd'].map(definePart), { jobs: 4 })
+  expect(company).toEqual(['a', 'a+b', 'c', 'd'])
 })
 
 test.skipIf(process.platform === 'win32')(
@@ -77,10 +122,10 @@ test.skipIf(process.platform === 'win32')(
     })
     const part = { name: 'etcd', checks: [check('before', true), waits, check('after', true)] }
     const interruption = new AbortController()
-    const running = run(part, interruption.signal, output)
+    const running = run([part], { signal: interruption.signal, output })
     await expect.poll(() => existsSync(log) && readFileSync(log, 'utf8')).toMatch(/^42$/m)
     interruption.abort()
-    expect(namesOf(listOpenChecks(part, await running))).toEqual(['waits', 'after'])
+    expect(statesOf(await running)).toEqual(['passed', 'missing', 'missing'])
   },
 )
 
@@ -108,17 +153,33 @@ test.each([
   expect({ maxRuns, seed, commands }).toEqual(expected)
 })
 
-test("a system's files are its own and those that it imports from its family, without tests", () => {
-  const list = (entry: string): readonly string[] =>
-    listSystemSources(join(root, 'systems', entry)).map((file) =>
-      relative(join(root, 'systems'), file).replaceAll('\\', '/'),
-    )
-  expect(list('redis/valkey/index.ts')).toContain('redis/redis-sentinel/clients.ts')
-  const files = list('workers/bullmq-postgres.ts')
-  // No module imports the adapter: the system copies it into its nodes.
-  expect(files).toContain('workers/bullmq/adapter.ts')
-  expect(files.filter((file) => /pg-boss|\.test\./.test(file))).toEqual([])
-  expect(files.filter((file) => !file.startsWith('workers/'))).toEqual([])
+test('the digest of the engine follows all code and dependencies, but no prose, test, run or version', () => {
+  const home = createFolder()
+  const write = (path: string, text = 'changed'): string => {
+    mkdirSync(dirname(join(home, path)), { recursive: true })
+    writeFileSync(join(home, path), text)
+    return path
+  }
+  const code = [
+    'harness/backends/lockstep/supervisor/scheduler.c',
+    'harness/search/hunt/search.ts',
+    'downloads.lock.json',
+    ...'bin checkers nemesis npm-locks results scripts systems workloads'
+      .split(' ')
+      .map((name) => `${name}/a.ts`),
+  ]
+  const lock = (own: string, zod: string) =>
+    write('package-lock.json', JSON.stringify({ packages: { '': { version: own }, zod } }))
+  for (const path of code) write(path, 'first')
+  lock('1', '1')
+  const seen = new Set([digestEngine(home)])
+  for (const path of ['harness/a.md', 'harness/a.test.ts', 'results/runs/a/run.json']) write(path)
+  lock('2', '1')
+  expect(seen).toContain(digestEngine(home))
+  for (const change of [...code.map((path) => () => write(path)), () => lock('2', '2')]) {
+    expect(seen, change()).not.toContain(digestEngine(home))
+    seen.add(digestEngine(home))
+  }
 })
 
 test('a digest changes with the contents of a file and with the inputs', () => {

@@ -3,18 +3,18 @@ import { appendFileSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { execa } from 'execa'
-import type { Check, Context, Part } from './part.ts'
-import { findState, writeEntry } from './records.ts'
+import type { Context, Part } from './part.ts'
+import { addAttempt, type Status } from './records.ts'
 import { root } from './sources.ts'
 
-export interface PartChecks {
-  readonly part: Part
-  readonly checks: readonly Check[]
-}
-
 export interface Settings {
-  /** The number of parts that use containers at the same time. */
+  /** The number of checks that run at the same time. */
   readonly jobs: number
+  /** A check starts only if, by its last duration, it ends within this time. */
+  readonly limitMs?: number | undefined
+  /** What the attempts are recorded with. */
+  readonly commit: string
+  readonly engine: string
   readonly records: string
   /** The folder for the logs and the runs of failed checks. */
   readonly output: string
@@ -24,15 +24,7 @@ export interface Settings {
 
 const MAX_NOTE_LENGTH = 300
 
-/** Linux may share the processor between sessions before it looks at `nice`, so the session needs a low priority too. */
-const AT_LOW_PRIORITY = [
-  'sh',
-  '-c',
-  '{ echo 15 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 15 "$@"',
-  'sh',
-]
-
-const createContext = (folder: string, signal: AbortSignal, prefix: readonly string[]): Context => {
+const createContext = (folder: string, signal: AbortSignal): Context => {
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })
   const log = join(folder, 'output.log')
@@ -41,7 +33,7 @@ const createContext = (folder: string, signal: AbortSignal, prefix: readonly str
     exec: async (argv, env = {}) => {
       signal.throwIfAborted()
       appendFileSync(log, `$ ${argv.join(' ')}\n`)
-      const [file, ...args] = [...prefix, ...argv]
+      const [file, ...args] = argv
       const output = ['pipe', { file: log, append: true }] as const
       // In a session of its own, the command gets one Ctrl-C and not two. A second one would cut its teardown short.
       const child = execa(file!, args, {
@@ -64,47 +56,52 @@ const createContext = (folder: string, signal: AbortSignal, prefix: readonly str
   }
 }
 
-/** Runs all checks, whether or not some fail. A check that `signal` interrupts leaves no result. */
-export const runChecks = async (work: readonly PartChecks[], settings: Settings): Promise<void> => {
-  const { jobs, records, output, signal, report } = settings
-  const total = work.flatMap(({ checks }) => checks).length
-  let done = 0
+const runCheck = async ({ part, check }: Status, settings: Settings) => {
+  const { records, output, signal, commit, engine } = settings
+  const folder = join(output, part.name, check.name.replaceAll(' ', '-'))
+  const [at, begun] = [new Date().toISOString(), performance.now()]
+  const { passed, note: text } = await check
+    .run(createContext(folder, signal))
+    .catch((error: unknown) => ({ passed: false, note: String(error) }))
+  if (signal.aborted) return undefined
+  const seconds = Math.round((performance.now() - begun) / 1000)
+  const note = stripVTControlCharacters(text).replaceAll(root, '.').slice(0, MAX_NOTE_LENGTH)
+  const attempt = { passed, at, seconds, commit, engine, digest: check.digest, note }
+  addAttempt(part, check, attempt, records)
+  if (passed) rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+  const line = `${part.name}: ${check.name} (${seconds} s): ${note}`
+  return passed ? `passed  ${line}` : `failed  ${line}\n    see ${folder}`
+}
 
-  const runCheck = async (part: Part, check: Check): Promise<void> => {
-    const folder = join(output, part.name, check.name.replaceAll(' ', '-'))
-    const prefix = part.runs === 'in the background' ? AT_LOW_PRIORITY : []
-    const context = createContext(folder, signal, prefix)
-    const begun = performance.now()
-    const { passed, note } = await check
-      .run(context)
-      .catch((error: unknown) => ({ passed: false, note: String(error) }))
-    if (signal.aborted) return
-    const entry = {
-      passed,
-      on: new Date().toISOString().slice(0, 10),
-      seconds: Math.round((performance.now() - begun) / 1000),
-      digest: check.digest,
-      note: stripVTControlCharacters(note).replaceAll(root, '.').slice(0, MAX_NOTE_LENGTH),
-    }
-    writeEntry(part, check, entry, records)
-    const state = findState(check, { [check.name]: entry })
-    report(
-      `[${++done}/${total}] ${state}  ${part.name}: ${check.name} (${entry.seconds} s): ${entry.note}`,
-    )
-    if (passed) rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
-    else report(`    see ${folder}`)
+/** Returns the first check that may start now. Nothing overtakes a check that must run alone, or it would never start. */
+const chooseNext = (queue: readonly Status[], running: readonly Part[]): Status | undefined => {
+  if (running.some(({ runsAlone }) => runsAlone)) return undefined
+  const next = queue.find(({ part }) => !running.includes(part))
+  return next?.part.runsAlone && running.length > 0 ? undefined : next
+}
+
+/**
+ * Runs checks in the given order, whether or not some fail, and one of each part at a time. A check that `signal` interrupts
+ * leaves no result.
+ */
+export const runChecks = async (checks: readonly Status[], settings: Settings): Promise<void> => {
+  const { jobs, limitMs = Infinity, signal, report } = settings
+  const deadline = performance.now() + limitMs
+  const running = new Map<Part, Promise<void>>()
+  let [queue, done] = [checks, 0]
+  const start = async (status: Status): Promise<void> => {
+    const line = await runCheck(status, settings)
+    running.delete(status.part)
+    if (line !== undefined) report(`[${++done}/${checks.length}] ${line}`)
   }
-
-  const drain = async (queue: PartChecks[]): Promise<void> => {
-    for (let next = queue.shift(); next !== undefined; next = queue.shift())
-      for (const check of next.checks) if (!signal.aborted) await runCheck(next.part, check)
+  while (!signal.aborted) {
+    queue = queue.filter(({ last }) => performance.now() + (last?.seconds ?? 0) * 1000 < deadline)
+    const next = running.size < jobs ? chooseNext(queue, [...running.keys()]) : undefined
+    if (next !== undefined) {
+      queue = queue.filter((other) => other !== next)
+      running.set(next.part, start(next))
+    } else if (running.size > 0) await Promise.race(running.values())
+    else break
   }
-
-  const select = (runs: Part['runs']): PartChecks[] => work.filter(({ part }) => part.runs === runs)
-  const waiting = select(undefined)
-  await Promise.all([
-    drain(select('in the background')),
-    ...Array.from({ length: jobs }, () => drain(waiting)),
-  ])
-  await drain(select('alone'))
+  await Promise.all(running.values())
 }

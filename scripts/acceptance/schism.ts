@@ -20,9 +20,8 @@ export interface RunResult {
 export const runSchism = async <T>(
   { exec, folder }: Context,
   argv: readonly string[],
-  home = root,
 ): Promise<T> => {
-  const command = [process.execPath, join(home, 'bin/schism.mjs'), ...argv]
+  const command = [process.execPath, join(root, 'bin/schism.mjs'), ...argv]
   const { stdout, stderr } = await exec([...command, '--store', join(folder, 'runs'), '--json'])
   if (stdout === '') throw new Error(stderr.trim().split('\n').at(-1))
   return JSON.parse(stdout) as T

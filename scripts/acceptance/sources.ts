@@ -1,45 +1,60 @@
-/** Finds the files that a result depends on. The engine is not among them: CI tests it at every commit. */
+/** Finds the files that a result depends on, and names their state. */
+import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, relative, sep } from 'node:path'
+import { join, relative, sep } from 'node:path'
 
 export const root = join(import.meta.dirname, '../..')
 
-const isSource = (name: string): boolean => !/^\.|\.(test\.ts|test-helper\.ts|md)$/.test(name)
+/** Hidden files, tests and their records, prose, and what commands leave behind. */
+const IGNORED =
+  /(^|\/)(\.[^/]*|node_modules|__pycache__|results\/runs)$|(\.test\.ts|\.md|suite\/\w+\.json)$/
 
 /** The files in a folder, without tests and prose. */
 export const listSources = (folder: string): readonly string[] =>
-  readdirSync(folder, { withFileTypes: true, recursive: true })
-    .filter((entry) => entry.isFile() && isSource(entry.name))
-    .map(({ parentPath, name }) => join(parentPath, name))
+  readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name)
+    if (IGNORED.test(path.replaceAll(sep, '/'))) return []
+    return entry.isDirectory() ? listSources(path) : [path]
+  })
 
-const listImports = (file: string): readonly string[] =>
-  [...readFileSync(file, 'utf8').matchAll(/(?:from |import\()'(\.[^']+)'/g)].map(([, path]) =>
-    join(dirname(file), path!),
+/** A short hash of the names and contents of files, and of further inputs. It does not depend on where `home` is. */
+export const digest = (files: readonly string[], inputs: unknown = null, home = root): string => {
+  const hash = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex')
+  const entries = files.map(
+    (file) => `${relative(home, file).replaceAll(sep, '/')} ${hash(readFileSync(file))}`,
   )
-
-/**
- * The files of a system: its own, and those that it imports from its family, such as systems/sql/. A folder counts as a whole,
- * because a system also names files that it copies into its nodes.
- * @param entry the file that exports the system
- */
-export const listSystemSources = (entry: string): readonly string[] => {
-  const systems = join(root, 'systems')
-  const family = join(systems, relative(systems, entry).split(sep)[0]!)
-  const files = new Set([entry])
-  // The loop also visits the files that it adds.
-  for (const file of files) {
-    const isAmongOtherSystems = dirname(file) === family && entry !== join(family, 'index.ts')
-    const siblings = isAmongOtherSystems ? [] : listSources(dirname(file))
-    const imported = listImports(file).filter((path) => path.startsWith(family + sep))
-    for (const found of [...siblings, ...imported]) files.add(found)
-  }
-  return [...files]
+  return hash(JSON.stringify([entries.toSorted(), inputs])).slice(0, 16)
 }
 
-/** A short hash of the contents of files, and of further inputs. It does not depend on where the files are. */
-export const digest = (files: readonly string[], inputs: unknown = null): string => {
-  const hash = (text: string): string => createHash('sha256').update(text).digest('hex')
-  const contents = files.map((file) => hash(readFileSync(file, 'utf8'))).toSorted()
-  return hash(JSON.stringify([contents, inputs])).slice(0, 16)
+const ENGINE_FOLDERS = [
+  'bin',
+  'checkers',
+  'harness',
+  'nemesis',
+  'npm-locks',
+  'results',
+  'scripts',
+  'systems',
+  'workloads',
+]
+
+/**
+ * A digest of the engine, on which every check depends: all code and all pinned dependencies. Systems count too, because they
+ * use each other as databases. The package's own version does not, so a release can set it after the acceptance run.
+ */
+export const digestEngine = (home = root): string => {
+  const files = ENGINE_FOLDERS.flatMap((name) => listSources(join(home, name)))
+  const { '': _, ...packages } = JSON.parse(
+    readFileSync(join(home, 'package-lock.json'), 'utf8'),
+  ).packages
+  return digest([...files, join(home, 'downloads.lock.json')], packages, home)
+}
+
+/** The commit that is checked out. A `+` means that files other than the records have changed since. */
+export const describeCommit = (): string => {
+  const git = (...args: readonly string[]): string =>
+    spawnSync('git', args, { cwd: root, encoding: 'utf8' }).stdout?.trim() ?? ''
+  const isChanged = git('status', '--porcelain', '--', '.', ':!corpus/acceptance') !== ''
+  return `${git('rev-parse', '--short=8', 'HEAD') || 'unknown'}${isChanged ? '+' : ''}`
 }

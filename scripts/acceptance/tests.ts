@@ -6,7 +6,7 @@ import { LOCKSTEP_SYSTEMS } from '../../harness/backends/lockstep/support.ts'
 import type { System } from '../../harness/index.ts'
 import { pluralize } from '../../results/report/text.ts'
 import type { Check, Context, Outcome } from './part.ts'
-import { digest } from './sources.ts'
+import { digest, root } from './sources.ts'
 
 interface Tests {
   readonly name: string
@@ -121,13 +121,9 @@ const runTests = async (
   return { passed: numPassedTests > 0, note: `${pluralize(numPassedTests, 'test')} passed` }
 }
 
-export const listTestChecks = (
-  name: string,
-  system: System,
-  sources: readonly string[],
-): readonly Check[] =>
+export const listTestChecks = (name: string, system: System): readonly Check[] =>
   TESTS.filter((tests) => tests.covers(name, system)).map((tests) => ({
     name: tests.name,
-    digest: digest(sources),
+    digest: digest([join(root, tests.file)]),
     run: (context) => runTests(context, tests, name),
   }))

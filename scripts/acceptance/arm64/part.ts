@@ -1,7 +1,8 @@
 /** The tests of virtual time on arm64, in QEMU. No real processor of that kind, and so no Mac, takes part. */
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Part } from '../part.ts'
-import { digest, listSources, root } from '../sources.ts'
+import { digest, root } from '../sources.ts'
 
 const LOCKSTEP = join(root, 'harness/backends/lockstep')
 
@@ -34,15 +35,20 @@ const CHECKS = {
   ],
 }
 
-/** CI tests the shared code at every commit, but it never runs these files. */
-const SOURCES = listSources(LOCKSTEP).filter((file) => /arm64[^/\\]*$|processor\.h$/.test(file))
+/** The test files that these arguments name. */
+const listTests = (args: readonly string[]): readonly string[] =>
+  [LOCKSTEP, import.meta.dirname].flatMap((folder) =>
+    readdirSync(folder, { recursive: true, encoding: 'utf8' })
+      .filter((file) => args.some((word) => word.endsWith('.test.ts') && file.endsWith(word)))
+      .map((file) => join(folder, file)),
+  )
 
 export const arm64: Part = {
   name: 'arm64',
-  runs: 'alone',
+  runsAlone: true,
   checks: Object.entries(CHECKS).map(([name, args]) => ({
     name,
-    digest: digest(SOURCES, args),
+    digest: digest(listTests(args), args),
     run: async ({ exec }) => {
       const script = join(import.meta.dirname, 'machine.ts')
       const { exitCode, stdout } = await exec([
