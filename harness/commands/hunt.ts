@@ -32,6 +32,7 @@ export interface SingleHuntRequest extends HuntRequest {
 
 export interface HuntReport extends HuntResult {
   readonly hunt: Hunt
+  readonly replicaAdvice: string | undefined
   /** The minimized run. Undefined if there was no violation, or if the minimized run could not be stored. */
   readonly minimized: MinimizedFinding | undefined
 }
@@ -47,7 +48,7 @@ export const executeHunt = async (
     throw new UsageError(`--seeds: cannot be combined with --${request.runs ? 'runs' : 'seed'}`)
   const runs = seeds?.count ?? request.runs
   return withHunt('hunt', { ...request, runs }, context, async (opened) => {
-    const { hunt, catalog, printLine } = opened
+    const { hunt, catalog, printLine, replicaAdvice } = opened
     request.onStart?.()
     let printedAt = monotonicMs()
     const hunted = await runHunt({
@@ -64,7 +65,8 @@ export const executeHunt = async (
       },
     })
     const summary = await measureNode(hunted, opened)
-    return { ...hunted, summary, hunt, minimized: await minimizeFound(hunted, opened, context) }
+    const minimized = await minimizeFound(hunted, opened, context)
+    return { ...hunted, summary, hunt, replicaAdvice, minimized }
   })
 }
 
@@ -99,12 +101,18 @@ const minimizeFound = async (
 }
 
 /** Describes the minimized run, if any, the hunt's coverage, and any reasons why its outcome is not valid. */
-export const describeHuntReport = ({ coverage, summary, minimized }: HuntReport): string =>
+export const describeHuntReport = ({
+  coverage,
+  summary,
+  minimized,
+  replicaAdvice,
+}: HuntReport): string =>
   [
     ...(minimized === undefined ? [] : [describeMinimizedRun(minimized)]),
     describeCounts(coverage),
     ...describeCoverage(coverage),
     ...(summary.outcome === 'valid' ? [describeHuntSaturation(coverage)] : []),
+    ...(summary.outcome === 'valid' && replicaAdvice !== undefined ? [replicaAdvice] : []),
     ...summary.reasons
       .filter(({ code }) => code !== 'not-reproduced')
       .map(({ message }) => chalk.yellow(message)),

@@ -3,6 +3,7 @@
 import { resolve } from 'node:path'
 import type { BackendName } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
+import { resolveFaultAlias } from '../../results/run-parameters.ts'
 import { chooseBackend, planOnBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
 import { type Catalog, requirePlugIn } from '../base/catalog.ts'
@@ -31,6 +32,8 @@ export interface OpenedHunt extends SearchOptions, Executors {
   readonly hunt: Hunt
   readonly catalog: Catalog
   readonly store: string
+  /** Suggests a second replica, if the user has declared only one. */
+  readonly replicaAdvice: string | undefined
   /** The time limit for minimizing, ms. */
   readonly shrinkMs: number
   createChooser(state: ChooserState): RunChooser
@@ -43,6 +46,8 @@ export interface HuntRequest extends SystemRequest {
   /** The time limits of the search and of minimizing, ms; the defaults depend on the backend. */
   readonly budgetMs?: number | undefined
   readonly shrinkMs?: number | undefined
+  /** The number of runs for minimizing. It replaces `shrinkMs`. */
+  readonly shrinkRuns?: number | undefined
   /** Also save the minimized run to this findings folder. */
   readonly keep?: string | undefined
   /** The faults that the hunt must not draw. */
@@ -78,6 +83,7 @@ export const withHunt = async <T>(
       backend: backend.name,
       catalog,
       store,
+      replicaAdvice: found.suggestReplicas?.(hunt.nodes!),
       printLine,
       signal,
       maxRuns: maxRuns ?? Infinity,
@@ -96,6 +102,7 @@ export const withHunt = async <T>(
           executor: backend.isInMemory ? execution.local : execution.executor,
           catalog,
           limitMs,
+          maxRuns: request.shrinkRuns,
           effort,
           similarRuns: generateSmallerRuns(hunt, violation.run, catalog),
           findings: keep && resolve(keep),
@@ -128,13 +135,15 @@ const specifyWorkingHunt = async (
   return specifyHunt({ ...request, parameters: { ...parameters, backend } }, found, context)
 }
 
-const specifyHunt = async (
+/** Completes a request with the system's own parameters, and chooses the backend. */
+export const specifyHunt = async (
   request: HuntRequest,
   found: ResolvedSystem,
-  { printLine: remark, signal }: CommandContext,
+  { printLine: remark, signal }: Pick<CommandContext, 'printLine' | 'signal'>,
 ): Promise<Hunt> => {
   const { seed: _, backend: asked, workload, ...given } = request.parameters
-  const { planFile, options, withoutFaults } = request
+  const { planFile, options } = request
+  const withoutFaults = request.withoutFaults?.map(resolveFaultAlias)
   for (const name of withoutFaults ?? []) requirePlugIn('fault', found.catalog.faults, name)
   if (withoutFaults?.length && findScheduleSource(planFile, given) !== undefined)
     throw new UsageError(

@@ -23,7 +23,7 @@ export const whyNameInvalid = (name: string): string | undefined => {
 
 /** Says why a text cannot name an image. A reference becomes part of a URL of the engine's API. */
 export const whyImageInvalid = (reference: string): string | undefined =>
-  /^\/|(^|\/)\.\.?(\/|$)|[\s\p{Cc}?#%\\]/u.test(reference)
+  /^\/|(^|\/)\.\.?(\/|$)|[\p{Cc}?#%\\]/u.test(reference)
     ? `found ${JSON.stringify(reference)}, expected an image such as postgres:17`
     : undefined
 

@@ -131,7 +131,7 @@ export class Sweep {
     const { workload, options } = chosen
     // Two workers of an application show all that three do, and cost less.
     const isApplication = system.dependencies !== undefined && system.sizes.allowed.includes(2)
-    const nodes = hunt.nodes ?? (isApplication ? 2 : system.sizes.default)
+    const nodes = hunt.nodes ?? Math.min(isApplication ? 2 : Infinity, system.sizes.default)
     const usual = {
       rate: SAMPLE.rate,
       placement: 'spread',

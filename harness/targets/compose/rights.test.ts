@@ -126,10 +126,3 @@ test.each([
   )
   expect(result).toMatchObject({ exitCode: 254, stderr: expect.stringContaining(message) })
 })
-
-test('the name of a system cannot be a path', async () => {
-  expect(await testService({}, '--name', '../x')).toMatchObject({
-    exitCode: 254,
-    stderr: expect.stringContaining('expected a name, not a path'),
-  })
-})

@@ -49,7 +49,8 @@ static void attach(const Node *node, const char *source, const char *target) {
   close(fd);
 }
 
-/* Only an entry of MOUNTS can be a source, so no mistake in schism can show a folder of the host. */
+/* Only an entry of MOUNTS can be a source, so no mistake in schism can show a folder of the host.
+ */
 void mount_into_jail(const Node *node, const char *name, const char *target) {
   char source[sizeof MOUNTS + NAME_MAX + 1];
   if (!*name || *name == '.' || strchr(name, '/') || strlen(name) > NAME_MAX)

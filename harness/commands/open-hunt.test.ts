@@ -1,0 +1,40 @@
+/** A hunt must test the deployment that the user has declared. */
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { lockstepBackend } from '../backends/lockstep/backend.ts'
+import { createGuidedChooser, withSweep } from '../search/hunt/choosers.ts'
+import { loadSystem } from '../targets/resolve.ts'
+import { specifyHunt } from './open-hunt.ts'
+
+const file = join(mkdtempSync(join(tmpdir(), 'schism-replicas-')), 'compose.yaml')
+
+/** Returns the sizes of the first runs of a hunt, and its advice. */
+const planHunt = async (replicas: number, given: { readonly nodes?: number } = {}) => {
+  const api = { image: 'a', ports: ['8080'], deploy: { replicas } }
+  writeFileSync(file, JSON.stringify({ services: { api } }))
+  const system = { compose: [file], services: ['api'], client: 'http' }
+  const found = await loadSystem({ system: '', userSystem: system })
+  const request = { system, options: {}, parameters: { backend: 'lockstep', ...given } } as const
+  const context = { printLine: () => {}, signal: new AbortController().signal }
+  const abilities = lockstepBackend.listAbilities({})
+  const hunt = { ...(await specifyHunt(request, found, context)), abilities }
+  const [state, { catalog }] = [{ nextSeed: 1 }, found]
+  const guided = createGuidedChooser(hunt, state, catalog)
+  const chooser = withSweep(guided, { hunt, catalog, budgetMs: 60_000 }, state)
+  const sizes = new Set(Array.from({ length: 30 }, () => chooser.next().nodes))
+  return { sizes: [...sizes], advice: found.suggestReplicas!(hunt.nodes!) }
+}
+
+test.each([1, 3, 5])(
+  'each run of a hunt has the %i replicas of the compose file',
+  async (replicas) => {
+    expect((await planHunt(replicas)).sizes).toEqual([replicas])
+  },
+)
+
+test('a hunt of one replica suggests a second one, and --nodes starts it', async () => {
+  expect((await planHunt(1)).advice).toMatch(/^api ran as one replica.* add --nodes 2 /)
+  expect(await planHunt(1, { nodes: 2 })).toEqual({ sizes: [2], advice: undefined })
+})
