@@ -229,9 +229,24 @@ export type RunParameters = Declared<WithDefault | 'seed'> &
 
 type Parsed = { readonly value: unknown } | { readonly problem: string }
 
+/** Maps the common names of two faults to the names under which runs record them. */
+export const FAULT_ALIASES: ReadonlyMap<string, string> = new Map([
+  ['clock-skew', 'clock-jump'],
+  ['network-partition', 'partition'],
+])
+
+/** Replaces the alias in the name or the short form of a fault: `clock-skew:n1` becomes `clock-jump:n1`. */
+export const resolveFaultAlias = (text: string): string =>
+  text.replace(/^[^:]*/, (name) => FAULT_ALIASES.get(name) ?? name)
+
 /** Parsers for the text parameters that have their own syntax. */
 const grammars: Partial<Record<ParameterName, (text: string) => Parsed>> = {
-  faults: (text) => ({ value: text.split(',').filter((name) => name !== '' && name !== 'none') }),
+  faults: (text) => ({
+    value: text
+      .split(',')
+      .filter((name) => name !== '' && name !== 'none')
+      .map(resolveFaultAlias),
+  }),
   expect: (text) =>
     /^violation(:|$)/.test(text)
       ? { value: text.slice('violation:'.length) }

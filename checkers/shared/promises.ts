@@ -4,7 +4,7 @@
  */
 import { findViolatedLevels, listImpliedLevels } from './isolation-lattice.ts'
 
-/** The isolation levels that vendors promise, from strong to weak. `schism check --consistency` accepts additional levels. */
+/** The isolation levels that vendors promise, from strong to weak. `schism check --promise` accepts additional levels. */
 const isolationLevels = [
   'strict-serializable',
   'strong-session-serializable',

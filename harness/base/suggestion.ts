@@ -26,7 +26,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   store: 'out output dir out-dir output-dir',
   compose: 'file compose-file docker-compose',
   verbose: 'debug trace v',
-  promise: 'consistency model isolation guarantee',
+  promise: 'consistency model isolation level guarantee',
   consistency: 'promise isolation level',
   // Faults
   kill: 'crash restart reboot sigkill die',
@@ -34,7 +34,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   partition: 'network split netsplit split-brain isolate disconnect',
   pause: 'freeze hang suspend sigstop',
   loss: 'drop packet-loss flaky',
-  'clock-jump': 'clock skew clock-skew time',
+  'clock-jump': 'clock skew time',
   'lose-unsynced': 'power power-failure power-loss',
   // Clients, promises and backends
   postgres: 'pg psql postgresql',

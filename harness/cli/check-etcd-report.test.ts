@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../checkers/core/checker.ts'
 import etcdReport from '../../checkers/data-types/etcd-report/index.ts'
 import { type EtcdRecords, type Json, recordEtcd } from '../../checkers/testing/etcd.ts'
-import { testSeed } from '../../checkers/testing/runs.ts'
+import { readTestSeed } from '../../checkers/testing/runs.ts'
 import { listAnomalyTypes } from '../../checkers/testing/verdicts.ts'
 import { readHistoryFolder } from '../../results/formats/read.ts'
 import { commandIn } from '../testing/command.ts'
@@ -64,7 +64,7 @@ const dropEvent = (records: EtcdRecords): void => {
 
 test('the reports of a correct etcd are valid, with and without watches', () => {
   let undecided = 0
-  for (let seed = testSeed; seed < testSeed + 25; seed++) {
+  for (let seed = readTestSeed(); seed < readTestSeed() + 25; seed++) {
     const records = recordEtcd(seed, 80)
     expect(check(records), `seed ${seed}`).toMatchObject({ valid: true })
     // Without watches, the search for an order exceeds this limit for 2 % of the reports, and a few would take minutes.

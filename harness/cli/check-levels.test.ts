@@ -19,7 +19,7 @@ describe('the consistency level', () => {
   test('may be a list of levels, or all', async () => {
     const { results } = await judged('-c', 'linearizable,sequential', stale)
     expect(Object.keys(results[0].checkers)).toEqual(['linearizable', 'sequential'])
-    const all = await schism('check', stale, '--consistency', 'all')
+    const all = await schism('check', stale, '--promise', 'all')
     expect(all.exitCode).toBe(1)
     expect(all.stdout.replace(/\s+/g, ' ')).toContain('keeps sequential and breaks linearizable')
   })

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, describe, expect, test } from 'vitest'
 import type { Conclusion } from '../../results/outcome.ts'
+import { commandIn } from '../testing/command.ts'
 import { createEdnFolder, event, staleRead } from '../testing/edn-files.ts'
 
 const root = join(import.meta.dirname, '..', '..')
@@ -186,7 +187,7 @@ describe('the default model', () => {
     expect(await notes(set)).toEqual([
       'model inferred from the operations: set; use --model to choose another (see "schism list")',
     ])
-    expect(await notes(set, '--consistency', 'sequential')).toEqual([
+    expect(await notes(set, '--promise', 'sequential')).toEqual([
       expect.stringMatching(/^model inferred from the operations: set;/),
     ])
     expect(await notes(set, '--model', 'set')).toEqual([])
@@ -296,18 +297,18 @@ describe('schism check on several files', () => {
   test.each([
     [
       'an unknown level',
-      ['--consistency', 'linearisable'],
+      ['--promise', 'linearisable'],
       /unknown consistency "linearisable"; did you mean "linearizable"\?/,
     ],
     [
       'a checker as a level',
-      ['--consistency', 'stats'],
-      /--consistency stats: stats is a checker, not a consistency level/,
+      ['--promise', 'stats'],
+      /--promise stats: stats is a checker, not a consistency level/,
     ],
     [
       'a level of a checker',
-      ['--model', 'stats', '--consistency', 'sequential'],
-      /--consistency: only works with models, and stats is a checker/,
+      ['--model', 'stats', '--promise', 'sequential'],
+      /--promise: only works with models, and stats is a checker/,
     ],
     [
       'an initial state of a checker',
@@ -361,7 +362,9 @@ describe('many files', () => {
       event(at, 'invoke', 'write', `[${at} "${'x'.repeat(200)}${at}"]`),
     )
     const large = file('large.edn', lines)
-    const { results, exitCode } = await judged(set, large, stale, set, '--memory', '32MB')
+    const words = ['check', '--json', set, large, stale, set, '--memory', '32MB']
+    const { stdout, exitCode } = await commandIn({ cwd: folder, isIsolated: true })(...words)
+    const { results } = JSON.parse(stdout)
     expect(results.map(({ valid }: { valid: unknown }) => valid)).toEqual([
       true,
       'unknown',

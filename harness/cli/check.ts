@@ -45,10 +45,10 @@ const options = {
     ...several,
     summary: 'file that exports your own faults, checkers, workloads or templates',
   },
-  consistency: {
+  promise: {
     ...several,
     summary:
-      'consistency level to check: linearizable (default), sequential, …; for transactions an isolation level; or all',
+      'guarantee to check: linearizable (default), sequential, eventual, …; for transactions an isolation level; or all',
     alias: 'c',
   },
   'failed-cas': {
@@ -94,7 +94,7 @@ export const checkCommand = defineCommand({
   options,
   common: [
     'model',
-    'consistency',
+    'promise',
     'format',
     'workload',
     'initial',
@@ -107,11 +107,11 @@ export const checkCommand = defineCommand({
     ['check latest', 'the last run again, with the current checkers'],
     ['check history.edn --model cas-register --initial 0', 'a history from Jepsen'],
     [
-      'check history.jsonl --consistency sequential,causal --json',
+      'check history.jsonl --promise sequential,causal --json',
       'two consistency levels, output for programs',
     ],
     [
-      'check txns.edn --model list-append --consistency snapshot-isolation',
+      'check txns.edn --model list-append --promise snapshot-isolation',
       'list-append transactions, as in Elle',
     ],
   ],
@@ -196,7 +196,7 @@ const readOwnFiles = async (args: CheckArguments): Promise<JudgeInput['ownFiles'
 /** The model and settings given by options; undefined if there are none. */
 const parseChoice = (args: CheckArguments): CheckerChoice | undefined => {
   const { model, 'failed-cas': failedCas } = args
-  const consistency = splitLists(args.consistency)
+  const consistency = splitLists(args.promise)
   const versionOrder = splitLists(args['version-order'])
   const tolerate = splitLists(args.tolerate)
   const options = parsePairs(args.option)

@@ -38,12 +38,20 @@ export const runCommandLine = async (
   }
 }
 
-/** Replaces other spellings: `help test`, `version`, `-v`, and `--cluster`, which is the former name of `--backend`. */
+/** Former names of options, which scripts may still use. */
+const FORMER_OPTIONS = new Map([
+  ['--cluster', '--backend'],
+  ['--consistency', '--promise'],
+])
+
+/** Replaces other spellings: `help test`, `version`, `-v`, and the former names of options. */
 const toStandardWords = ([first, ...rest]: readonly string[]): readonly string[] => {
   if (first === undefined) return []
   if (first === 'help' && rest[0]?.startsWith('-') === false) return [rest[0], '--help']
   if (rest.length === 0 && ['version', '-v', '-V'].includes(first)) return ['--version']
-  return [first, ...rest].map((word) => word.replace(/^--cluster(?==|$)/, '--backend'))
+  return [first, ...rest].map((word) =>
+    word.replace(/^[^=]*/, (name) => FORMER_OPTIONS.get(name) ?? name),
+  )
 }
 
 const carryOut = async (

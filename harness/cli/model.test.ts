@@ -14,6 +14,7 @@ const described = {
   seed: 'the seed: to use, or to list the runs of',
   backend: 'where runs take place; ci adds auto, and a worker takes several',
   option: 'name=value for a plug-in',
+  promise: 'the guarantee to check; check takes several',
   runs: 'the number of runs',
   budget: 'the time limit of the command',
   queue: 'the address of the queue',
@@ -74,18 +75,12 @@ describe('the run argument of a command', () => {
   test('can be minimized if it is a simulation, and the finding replays', async () => {
     const run = 'test raft --backend sim --bug RA4 -w register --time-limit 3 --seed 1'
     const { folder } = JSON.parse((await schism(...run.split(' '), '--json')).stdout)
-    // The limit is real time. On a busy machine it may pass before the first step, so it grows until the run has shrunk.
-    const shrink = async (seconds: number): Promise<string> => {
-      const words = `--shrink ${seconds}s --jobs 1 --keep kept-${seconds} --json`.split(' ')
-      const { exitCode, stdout } = await schism('shrink', folder, ...words)
-      expect(exitCode).toBe(1)
-      const { hunt, finding } = JSON.parse(stdout)
-      const hasShrunk = hunt.after.operations < hunt.before.operations
-      if (!hasShrunk && seconds < 100) return shrink(4 * seconds)
-      expect(hunt.after.operations).toBeLessThan(hunt.before.operations)
-      return finding
-    }
-    const replayed = await schism('replay', await shrink(2))
+    const words = '--shrink-runs 20 --jobs 1 --keep shrunk --json'.split(' ')
+    const { exitCode, stdout } = await schism('shrink', folder, ...words)
+    const { hunt, finding } = JSON.parse(stdout)
+    expect(exitCode).toBe(1)
+    expect(hunt.after.operations).toBeLessThan(hunt.before.operations)
+    const replayed = await schism('replay', finding)
     expect(replayed.exitCode).toBe(1)
     expect(replayed.stdout).toMatch(/1 of 1 replays gave the recorded history/)
   })
@@ -94,7 +89,15 @@ describe('the run argument of a command', () => {
     cpSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), join(cwd, 'node.mjs'))
     const program = ['--program', 'node node.mjs lose-writes', '-w', 'lin-kv', '--nodes', '1']
     await schism('test', ...program, '--rate', '100', '--time-limit', '2')
-    const shrunk = await schism('shrink', 'latest', '--shrink', '2s', '--keep', 'kept', '--json')
+    const shrunk = await schism(
+      'shrink',
+      'latest',
+      '--shrink-runs',
+      '3',
+      '--keep',
+      'kept',
+      '--json',
+    )
     const { finding } = JSON.parse(shrunk.stdout)
     expect(readFileSync(join(finding, 'plan.json'), 'utf8')).toContain('node.mjs lose-writes')
     expect([shrunk.exitCode, (await schism('replay', finding)).exitCode]).toEqual([1, 1])

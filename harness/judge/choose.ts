@@ -137,7 +137,7 @@ export const notAModelError = async (
   if (checkers.has(name)) return checkerWithoutOption(name, option)
   if (/serializable|linearizable|snapshot-isolation|read-committed|repeatable-read/.test(name))
     return new OptionError(
-      `--model ${name}: expected a data type, such as register or list-append; did you mean --consistency ${name}?`,
+      `--model ${name}: expected a data type, such as register or list-append; did you mean --promise ${name}?`,
     )
   const known = [...Object.keys(builtInModels), ...checkers.keys()]
   return new OptionError(`unknown model ${JSON.stringify(name)}${formatDidYouMean(name, known)}`)
@@ -146,7 +146,7 @@ export const notAModelError = async (
 const checkerWithoutOption = (name: string, option: string | undefined): OptionError =>
   new OptionError(`--${option}: only works with models, and ${name} is a checker`)
 
-/** Returns the first option in the user's choice that applies only to models, such as `--consistency`. */
+/** Returns the first option in the user's choice that applies only to models, such as `--promise`. */
 const modelOption = ({
   consistency,
   failedCas,
@@ -155,7 +155,7 @@ const modelOption = ({
 }: { readonly [option in keyof CheckerChoice]: CheckerChoice[option] | undefined }):
   | string
   | undefined => {
-  if (consistency !== undefined) return 'consistency'
+  if (consistency !== undefined) return 'promise'
   if (failedCas !== undefined) return 'failed-cas'
   return (initial ?? initials) === undefined ? undefined : 'initial'
 }
@@ -211,7 +211,7 @@ const levels = async (
   return Object.fromEntries(checkers)
 }
 
-/** The value of `--consistency` that selects every level. The `spectrum` checker implements it. */
+/** The value of `--promise` that selects every level. The `spectrum` checker implements it. */
 export const ALL_LEVELS = 'all'
 const SPECTRUM = 'spectrum'
 const DEFAULT = 'linearizable'
@@ -236,7 +236,7 @@ const everyLevel = async (model: Model): Promise<Readonly<Record<string, Checker
  */
 const against = async (name: string, model: Model): Promise<Checker | string | undefined> => {
   const level = (await loadChecker(name))?.against?.(model)
-  if (typeof level === 'string') return `--consistency ${name}: ${level}`
+  if (typeof level === 'string') return `--promise ${name}: ${level}`
   return level && withFallbackLevels(name, level, model)
 }
 
@@ -262,10 +262,9 @@ const unknownLevel = async (name: string): Promise<string> => {
   const checkers = await loadAllCheckers()
   const known = [...checkers].filter(([, { against }]) => against !== undefined)
   const names = [...known.map(([name]) => name), ALL_LEVELS]
-  if (checkers.has(name))
-    return `--consistency ${name}: ${name} is a checker, not a consistency level`
+  if (checkers.has(name)) return `--promise ${name}: ${name} is a checker, not a consistency level`
   if ([...checkers.values()].some(({ isolation }) => isolation?.at(name, []) !== undefined))
-    return `--consistency ${name}: an isolation level, which only works with --model list-append or rw-register`
+    return `--promise ${name}: an isolation level, which only works with --model list-append or rw-register`
   return `unknown consistency ${JSON.stringify(name)}${formatDidYouMean(name, names)}`
 }
 

@@ -86,5 +86,5 @@ test('--no-real-time checks only the order within each session, and the output s
   expect((await schism('check', 'h.jsonl')).exitCode).toBe(1)
   const { exitCode, stdout } = await schism('check', 'h.jsonl', '--no-real-time')
   expect(exitCode).toBe(0)
-  expect(stdout).toMatch(/no real time[\s\S]*--consistency\s+sequential/)
+  expect(stdout).toMatch(/no real time[\s\S]*--promise\s+sequential/)
 })

@@ -66,7 +66,7 @@ export const chooseWithoutRealTime = async (
         !isAllowedIsolation(resolveIsolationLevel(name) ?? STRONGEST_ISOLATION),
     )
     if (wrong === undefined) return { ...choice, model, consistency, hasRealTime: false }
-    throw refuse(`--consistency ${wrong}`, `use ${STRONGEST_ISOLATION} or a weaker level`)
+    throw refuse(`--promise ${wrong}`, `use ${STRONGEST_ISOLATION} or a weaker level`)
   }
   if (CONSISTENCY_LEVELS.includes(model)) return { ...choice, model }
   if (!(await isModel(model)))
@@ -77,13 +77,13 @@ export const chooseWithoutRealTime = async (
   const { consistency = [STRONGEST_CONSISTENCY] } = choice
   const wrong = consistency.find((name) => !CONSISTENCY_LEVELS.includes(name))
   if (wrong === undefined) return { ...choice, model, consistency }
-  throw refuse(`--consistency ${wrong}`, `use ${CONSISTENCY_LEVELS.join(', ')}`)
+  throw refuse(`--promise ${wrong}`, `use ${CONSISTENCY_LEVELS.join(', ')}`)
 }
 
 /** A note that names what was checked by default. */
 export const describeDefaults = ({ model, consistency = [] }: CheckerChoice): string =>
   `the history has no real time, only the order of each session: checked with --model ${model}` +
-  consistency.map((level) => ` --consistency ${level}`).join('')
+  consistency.map((level) => ` --promise ${level}`).join('')
 
 /** Removes real-time levels and anomalies from the statistics of a transaction checker. */
 export const omitRealTimeLevelsFromStats = (check: Checker): Checker =>

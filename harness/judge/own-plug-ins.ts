@@ -5,9 +5,11 @@
  * The checker thread loads the files again, but only those that its parent thread has loaded, whatever `run.json` says.
  * Checking a run from an untrusted source must not execute its code.
  */
+
 import { basename, extname, resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { RunRecord } from '../../results/run.ts'
+import { FAULT_ALIASES } from '../../results/run-parameters.ts'
 import { type Catalog, listPlugInNames, type PlugInOrigin } from '../base/catalog.ts'
 import { kindOfDefinition } from '../base/define.ts'
 import { UsageError } from '../base/errors.ts'
@@ -88,7 +90,8 @@ const addPlugIn = <C extends Definitions>(
 ): C => {
   const { file, exportName } = plugIn.origin
   const plain = exportName === 'default' ? basename(file, extname(file)) : toKebabCase(exportName)
-  const free = listPlugInNames(places[kind]).includes(plain) ? `own-${plain}` : plain
+  const isAlias = kind === 'fault' && FAULT_ALIASES.has(plain)
+  const free = isAlias || listPlugInNames(places[kind]).includes(plain) ? `own-${plain}` : plain
   const name = isTest(plugIn) ? TEST_WORKLOAD : free
   const known: ReadonlyMap<string, { readonly origin?: PlugInOrigin }> = catalog[places[kind]]
   const other = known.get(name)?.origin

@@ -149,9 +149,11 @@ const toChoice = (given: CheckOptions): CheckerChoice & { readonly model: string
 
 /** Rewrites command-line flags in a message as library options: `--failed-cas` becomes `failedCas`. */
 const toOptionNames = (message: string): string =>
-  message.replaceAll(/--([a-z-]+)/g, (_, name: string) =>
-    name.replaceAll(/-(.)/g, (__, letter: string) => letter.toUpperCase()),
-  )
+  message
+    .replaceAll('--promise', '--consistency')
+    .replaceAll(/--([a-z-]+)/g, (_, name: string) =>
+      name.replaceAll(/-(.)/g, (__, letter: string) => letter.toUpperCase()),
+    )
 
 /** Models and checkers that need to know which client made each call. */
 const CHECKS_NEEDING_CLIENTS = [

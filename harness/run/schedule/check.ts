@@ -2,7 +2,9 @@
  * Validates schedules before anything starts. Each error is one line that names the episode, the problem and the
  * alternatives.
  */
+
 import type { z } from 'zod'
+import { resolveFaultAlias } from '../../../results/run-parameters.ts'
 import type { PlannedEpisode, QuietWindow, Schedule, Trigger } from '../../../results/schedule.ts'
 import { UsageError } from '../../base/errors.ts'
 import { runAllValidations, UsageErrors } from '../../base/input-errors.ts'
@@ -43,7 +45,7 @@ export const checkSchedule = (
   schedule: Schedule,
   context: ScheduleContext,
 ): Schedule => {
-  const planned = schedule.episodes
+  const planned = schedule.episodes.map((one) => ({ ...one, fault: resolveFaultAlias(one.fault) }))
   const episodes: PlannedEpisode[] = []
   const checkEpisode = (episode: PlannedEpisode, place: number): readonly (() => unknown)[] => {
     const where = `${source}: episodes.${place}`
