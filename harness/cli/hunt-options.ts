@@ -61,6 +61,7 @@ export const parseHuntRequest = (args: HuntArguments): HuntRequest => ({
   runs: args.runs,
   budgetMs: args.budget,
   shrinkMs: args.shrink,
+  shrinkRuns: args['shrink-runs'],
   keep: args.keep,
   withoutFaults: args['without-faults']?.flatMap((names) => names.split(',')),
 })

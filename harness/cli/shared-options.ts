@@ -48,6 +48,12 @@ export const minimizeOptions = {
     usually: '60s; for programs and on virtual time 2m, in containers 5m',
     group: 'search',
   },
+  'shrink-runs': {
+    ...optionRanges.shrinkRuns,
+    summary:
+      'minimize for this many runs in place of --shrink; with --jobs 1, the speed of the host then does not matter',
+    group: 'search',
+  },
   keep: {
     type: 'text',
     summary: 'also save the minimized run in this folder of findings',

@@ -25,7 +25,12 @@ export const shrinkCommand = defineCommand({
   interrupted: 'interrupted: keeping the smallest run so far',
   async run(args, signal) {
     const recorded = await openRecordedRun('shrink', args, { backend: args.parameters.backend })
-    const request = { budgetMs: args.budget, shrinkMs: args.shrink, keep: args.keep }
+    const request = {
+      budgetMs: args.budget,
+      shrinkMs: args.shrink,
+      shrinkRuns: args['shrink-runs'],
+      keep: args.keep,
+    }
     const shrunk = await executeShrink(
       recorded,
       request,

@@ -7,6 +7,7 @@ export const optionRanges = {
   runs: { type: 'integer', min: 1, max: 2 ** 28 },
   /** The number of runs of a test or a replay. The maximum is lower because every such run is stored on disk. */
   storedRuns: { type: 'integer', min: 1, max: 100_000 },
+  shrinkRuns: { type: 'integer', min: 0, max: 2 ** 28 },
   jobs: { type: 'integer', min: 1, max: 256 },
   memory: { type: 'size', min: 2 ** 20, max: 2 ** 40 },
 } as const

@@ -46,7 +46,12 @@ export interface ShrinkResult {
  */
 export const executeShrink = async (
   recorded: RecordedRun,
-  { budgetMs, shrinkMs, keep }: Pick<HuntRequest, 'budgetMs' | 'shrinkMs' | 'keep'>,
+  {
+    budgetMs,
+    shrinkMs,
+    shrinkRuns,
+    keep,
+  }: Pick<HuntRequest, 'budgetMs' | 'shrinkMs' | 'shrinkRuns' | 'keep'>,
   context: CommandContext,
 ): Promise<ShrinkResult> => {
   const { run, found, anomaly } = recorded
@@ -73,6 +78,7 @@ export const executeShrink = async (
     const minimized = await minimize(first, {
       ...options,
       limitMs: shrinkMs ?? hunt.shrinkMs,
+      maxRuns: shrinkRuns,
       effort: { runs, tookMs: monotonicMs() - begun },
       findings: keep && resolve(keep),
     })

@@ -73,7 +73,7 @@ export const hunt = (options: HuntOptions): Promise<Result> => callInChildProces
  *   seed: 1,
  *   expect: 'violation',
  * })
- * const { finding } = await shrink(failed, { shrink: '1s', jobs: 1 })
+ * const { finding } = await shrink(failed, { shrinkRuns: 5, jobs: 1 })
  * assert(finding !== undefined && finding.after.operations <= finding.before.operations)
  * ```
  */

@@ -60,6 +60,8 @@ interface Seeding {
 interface Minimizing {
   /** Time limit for minimizing. Default: 60 s in a simulation, 5 minutes with containers. */
   readonly shrink?: Duration | undefined
+  /** Minimizes for this many runs in place of `shrink`. With `jobs: 1`, the speed of the host then does not matter. */
+  readonly shrinkRuns?: number | undefined
   /** A folder of findings. The minimized run is also saved there, as `SYSTEM/NAME/`. */
   readonly keep?: Path | undefined
 }

@@ -50,7 +50,11 @@ const common = {
 }
 export type CommonSettings = z.output<z.ZodObject<typeof common>>
 
-const minimizing = { shrink: within(optionRanges.timeLimit), keep: text }
+const minimizing = {
+  shrink: within(optionRanges.timeLimit),
+  shrinkRuns: within(optionRanges.shrinkRuns),
+  keep: text,
+}
 const recorded = { ...common, system: entrySystem.optional(), workload: text }
 
 /** Converts a list of fault names to the comma-separated form of `--faults`. An empty list becomes `none`. */

@@ -78,12 +78,12 @@ const hunt: Performer = async (given, listeners) => {
 
 const shrink: Performer = async (given, listeners, run) => {
   const settings = parseShrinkOptions(given)
-  const { parameters, budget, shrink, keep } = settings
+  const { parameters, budget, shrink, shrinkRuns, keep } = settings
   const context = createContext(settings, listeners)
   const recorded = await openRecorded(run, settings, { backend: parameters.backend }, context)
   const shrunk = await executeShrink(
     recorded,
-    { budgetMs: budget, shrinkMs: shrink, keep },
+    { budgetMs: budget, shrinkMs: shrink, shrinkRuns, keep },
     context,
   )
   const { conclusion, minimized } = shrunk

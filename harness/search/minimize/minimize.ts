@@ -37,6 +37,8 @@ export interface MinimizeOptions {
   readonly catalog: Catalog
   /** No run starts after this time, ms. */
   readonly limitMs: number
+  /** Replaces `limitMs` by a number of candidate runs, so that the result does not depend on the speed of the host. */
+  readonly maxRuns?: number | undefined
   /** How the violation was found. */
   readonly effort: SearchEffort
   /** Other runs that may show the same anomaly and be easier to minimize; may be endless. */
@@ -73,12 +75,12 @@ export const minimize = async (
   found: Violation,
   options: MinimizeOptions,
 ): Promise<MinimizedFinding> => {
-  const { executor, catalog, limitMs, similarRuns, printLine, signal } = options
+  const { executor, catalog, maxRuns, similarRuns, printLine, signal } = options
   const { isInMemory, isDeterministic, isInspectable } = backends[found.run.backend]
-  const begun = monotonicMs()
   const candidates = new ExecutorCandidateRunner(found.anomaly.type, options)
-  const now = (): number =>
-    signal.aborted || candidates.hasFailed ? Number.POSITIVE_INFINITY : monotonicMs()
+  const clock = maxRuns === undefined ? monotonicMs : createRunClock(candidates)
+  const [limitMs, begun, begunMs] = [maxRuns ?? options.limitMs, clock(), monotonicMs()]
+  const now = (): number => (signal.aborted || candidates.hasFailed ? Infinity : clock())
   const slowStrategy = isDeterministic ? exactStrategy : realTimeStrategy
   const strategy = isInMemory ? simulationStrategy : slowStrategy
   const system = requirePlugIn('system', catalog.systems, found.run.system)
@@ -106,7 +108,7 @@ export const minimize = async (
         progress: announce,
       })
     : { first: found, smallest: await minimizer.run() }
-  const isLate = monotonicMs() >= begun + reducingMs
+  const isLate = clock() >= begun + reducingMs
   printLine(`minimized to ${describeSize(measureRunSize(smallest))}`)
   const repeated = isDeterministic
     ? undefined
@@ -123,7 +125,7 @@ export const minimize = async (
   ])
   const { replay: result = smallest.result, ...exactness } = checked ?? { message: '' }
   candidates.removeFoldersExcept(result.folder)
-  const shrinkMs = monotonicMs() - begun
+  const shrinkMs = monotonicMs() - begunMs
   const finding = await storeFinding(
     { first, smallest: { ...smallest, result }, shrinkMs, passingLog },
     options,
@@ -140,6 +142,12 @@ export const minimize = async (
     ...(confirmation && { confirmation }),
     ...(repeated?.runs && { repeated: withConfidenceInterval(repeated) }),
   }
+}
+
+/** A clock on which each run takes 1 ms. Each reading takes a little too, or a pass without any valid candidate would never end. */
+const createRunClock = (candidates: ExecutorCandidateRunner): (() => number) => {
+  let readings = 0
+  return () => candidates.count + readings++ / 10_000
 }
 
 /** Candidates have explicit schedules, so this drops the parameters that generated the original schedule. */
