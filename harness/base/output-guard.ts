@@ -2,7 +2,8 @@
  * Filters everything that the process prints, whether it comes from schism, a library, a worker thread or a user's file.
  * Secrets are masked, and only the colour codes that schism uses reach the terminal.
  */
-import chalk from 'chalk'
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import chalk, { type ColorSupportLevel } from 'chalk'
 import { maskSecrets } from './secrets.ts'
 
 /** Bold, dim and foreground colours are safe: they cannot hide text or move the cursor. */
@@ -20,8 +21,16 @@ type Write = (chunk: string | Uint8Array, ...rest: unknown[]) => boolean
 
 const unguarded = new WeakMap<Write, Write>()
 
+const COLOUR_LEVEL = 'the colours of the main thread'
+
+/** A thread has no terminal, so its reports would have no colours. This gives it those of the thread that prints them. */
+export const inheritColours = (): void => {
+  chalk.level = (getEnvironmentData(COLOUR_LEVEL) as ColorSupportLevel | undefined) ?? chalk.level
+}
+
 /** Filters standard output and standard error from now on. */
 export const guardOutput = (): void => {
+  setEnvironmentData(COLOUR_LEVEL, chalk.level)
   for (const stream of [process.stdout, process.stderr]) {
     const write = stream.write.bind(stream) as Write
     const guarded: Write = (chunk, ...rest) => {

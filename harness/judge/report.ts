@@ -1,6 +1,7 @@
 /** Creates the reports of a verdict: `report.html` in the run's folder, and text for the console. */
 
 import { join } from 'node:path'
+import { isMainThread } from 'node:worker_threads'
 import type { History } from '../../checkers/core/history/history.ts'
 import { backendTraits } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
@@ -13,6 +14,7 @@ import type { Evidence } from '../../results/report/story/story.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files, StoreError, writeAtomically, writeVerdict } from '../../results/store.ts'
 import { classifyError } from '../base/classify-error.ts'
+import { inheritColours } from '../base/output-guard.ts'
 import type { Activity } from './activity.ts'
 import { findRun, type JudgeInput, type ReportMode } from './input.ts'
 import { withReasons } from './record.ts'
@@ -27,6 +29,8 @@ export interface ReportOptions {
   /** Whether to write the verdict and the page into the run's folder. */
   readonly isStored: boolean
 }
+
+if (!isMainThread) inheritColours()
 
 /**
  * Reports a verdict. For a run that was checked by its workload's checkers, updates `verdict.json` and the report page. A
