@@ -200,13 +200,13 @@ export interface CheckerPlugin {
   /** Present if the checker has options (`--option NAME=VALUE`). */
   readonly configurable?: Configurable
   /**
-   * Present if the checker is a consistency level (`--consistency`). Returns the checker for a model, or a sentence that
+   * Present if the checker is a consistency level (`--promise`). Returns the checker for a model, or a sentence that
    * explains why this level cannot be checked with that model.
    */
   readonly against?: (model: Model) => Checker<Call> | string
   /** Present if the checker supports transaction isolation levels. */
   readonly isolation?: {
-    /** All levels (`--consistency`). */
+    /** All levels (`--promise`). */
     readonly levels: readonly string[]
     /** The sources from which the checker can infer the version order of a key (`--version-order`). */
     readonly sources: readonly string[]

@@ -1,12 +1,12 @@
 /** Directed graphs in typed arrays. `EdgeList` collects an edge list, and `buildDigraph` converts it to compressed sparse rows. */
-import { growArray } from '../core/history/typed-arrays.ts'
+import { growArray, SMALL_LENGTH } from '../core/history/typed-arrays.ts'
 
 /** An unordered edge list. Each relation is one bit, so a set of relations is a bit mask. */
 export class EdgeList {
   length = 0
-  from = new Int32Array(1024)
-  to = new Int32Array(1024)
-  relation = new Uint8Array(1024)
+  from = new Int32Array(SMALL_LENGTH)
+  to = new Int32Array(SMALL_LENGTH)
+  relation = new Uint8Array(SMALL_LENGTH)
 
   constructor(
     /** The number of nodes. */

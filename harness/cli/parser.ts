@@ -37,7 +37,8 @@ export const createParser = (
     .demandCommand(1, 'expected a command')
     .strict()
     .parserConfiguration({ 'parse-numbers': false, 'parse-positional-numbers': false })
-    .wrap(findOutputWidth())
+    // yargs lays out the help for every command line, and wrapping it takes longer than parsing.
+    .wrap(argv.some((word) => word.includes('help')) ? findOutputWidth() : null)
     .exitProcess(false)
     .fail((message: string | null, error) => {
       // `message` is null if the command threw the error, and not the parser.

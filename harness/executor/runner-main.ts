@@ -2,8 +2,10 @@
  * A child process of the local executor, which executes one job at a time. If its parent dies, it heals the faults of
  * its run, removes its containers and ends.
  */
+
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { classifyError } from '../base/classify-error.ts'
+import { delayOptimization } from '../base/compiler.ts'
 import { Interrupted } from '../base/errors.ts'
 import { guardOutput } from '../base/output-guard.ts'
 import { killOwnTree } from '../base/platform.ts'
@@ -53,6 +55,7 @@ export type MessageFromRunner =
 
 // This process writes to the parent's standard error, so its output must be filtered too.
 guardOutput()
+delayOptimization()
 keepThreadPoolAwake()
 
 const runner = new JobRunner()

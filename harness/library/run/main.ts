@@ -2,8 +2,10 @@
  * The process of one call of `schism/run`. It loads the user's files and plans the runs, which take place in the
  * executor's processes. If the caller dies, it aborts the call, and so leaves no faults or containers.
  */
+
 import type { Reason } from '../../../results/outcome.ts'
 import { classifyError } from '../../base/classify-error.ts'
+import { delayOptimization } from '../../base/compiler.ts'
 import { Interrupted } from '../../base/errors.ts'
 import { mapStrings, sanitizeText } from '../../base/foreign-text.ts'
 import { guardOutput } from '../../base/output-guard.ts'
@@ -18,6 +20,7 @@ export type MessageToChild = RunCall | 'abort'
 export type ChildCallOutcome = { readonly result: Result } | { readonly failure: Reason }
 export type MessageFromChild = { readonly event: RunEvent } | ChildCallOutcome
 
+delayOptimization()
 guardOutput()
 
 const controller = new AbortController()

@@ -149,7 +149,12 @@ export const wrapStep = <C extends Call>(
     ? whenDone()
     : step.kind === 'call'
       ? copyCallStep(step, step.at, around(step.next))
-      : { ...step, next: around(step.next) }
+      : copyPendingStep(step, around(step.next))
+
+const copyPendingStep = <C extends Call>(
+  { until }: { readonly until?: number },
+  next: Generator<C>,
+): Step<C> => (until === undefined ? { kind: 'pending', next } : { kind: 'pending', until, next })
 
 /** Copies a call step with a new time and next generator. An object spread would dominate the cost of a step. */
 export const copyCallStep = <C extends Call>(

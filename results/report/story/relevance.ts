@@ -127,17 +127,18 @@ const measureLinks = (
 }
 
 /**
- * Returns at most `limit` steps with their partners, in the order of their times. O(steps × moments).
+ * Rates the steps, in O(steps × moments). Returns a function that chooses at most `limit` of them with their partners, in the order
+ * of their times.
  * @param others steps outside the proof's span, which only show what is usual
  */
-export const chooseSteps = (
+export const rateSteps = (
   steps: readonly Step[],
   focus: Focus,
-  limit: number,
   others: readonly Step[],
-): readonly Step[] => {
-  const shapes = tally([...steps, ...others].map(toStepPattern))
-  const rarityOf = (step: Step): number => shapes.get(toStepPattern(step))! ** -0.3
+): ((limit: number) => readonly Step[]) => {
+  const patterns = new Map([...steps, ...others].map((step) => [step, toStepPattern(step)]))
+  const shapes = tally([...patterns.values()])
+  const rarityOf = (step: Step): number => shapes.get(patterns.get(step)!)! ** -0.3
   const links = measureLinks(steps, focus, rarityOf)
   const repeats = new Map<string, number>()
   const placesInBursts = findPlacesInBursts(steps)
@@ -156,12 +157,22 @@ export const chooseSteps = (
     // A fault may hit thousands of heartbeats, which differ only in their numbers.
     const isClose = links.get(step)! >= CLOSE_LINK
     if (!isClose && echoes.has(step)) return { relevance: 0, surprise: 0 }
-    const nth = isClose ? 0 : (repeats.get(toStepPattern(step)) ?? 0) + 1
-    if (!isClose) repeats.set(toStepPattern(step), nth)
+    const nth = isClose ? 0 : (repeats.get(patterns.get(step)!) ?? 0) + 1
+    if (!isClose) repeats.set(patterns.get(step)!, nth)
     const share = nth > 2 ? REPEAT_SHARE ** (nth - 2) : 1
     return { relevance: share * (links.get(step)! + bonus), surprise: share * bonus }
   }
   const rated = steps.map((step) => ({ step, ...rate(step) }))
+  return (limit) => chooseSteps(rated, limit)
+}
+
+interface RatedStep {
+  readonly step: Step
+  readonly relevance: number
+  readonly surprise: number
+}
+
+const chooseSteps = (rated: readonly RatedStep[], limit: number): readonly Step[] => {
   const chosen = new Set<Step>()
   const choose = (by: 'relevance' | 'surprise', room: number): void => {
     const ranked = rated.filter((one) => one[by] >= MIN_RELEVANCE).sort((a, b) => b[by] - a[by])
@@ -172,5 +183,5 @@ export const chooseSteps = (
   choose('relevance', limit * (1 - RARE_SHARE))
   choose('surprise', limit)
   choose('relevance', limit)
-  return steps.filter((step) => chosen.has(step))
+  return rated.flatMap(({ step }) => (chosen.has(step) ? [step] : []))
 }

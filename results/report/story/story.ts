@@ -20,7 +20,7 @@ import type { FaultView } from '../run-events.ts'
 import { formatDuration, printableLine } from '../text.ts'
 import { selectCrashLines } from './crash-lines.ts'
 import { findFirstDivergence, type RunDivergence } from './parting.ts'
-import { chooseSteps, type FocusCall } from './relevance.ts'
+import { type FocusCall, rateSteps } from './relevance.ts'
 import {
   fitsReadLimit,
   isHitByFault,
@@ -83,19 +83,61 @@ const CRASH_NS = 2e9
 /** The most log lines in a story without messages. Further ones would be guesses. */
 const PRINTS_MAX = 14
 
+type Anomaly = ReportInput['verdict']['anomalies'][number]
+type Analysis = ReturnType<typeof analyze>
+
+/** The console, the page and the Markdown page tell one story at three lengths. Reading a long log for it takes seconds. */
+const analyses = new WeakMap<
+  Anomaly,
+  { readonly inputs: readonly unknown[]; readonly analysis: Analysis }
+>()
+
 /**
  * Returns the story of the verdict's first anomaly, or undefined if it would only repeat the proof.
  * @param limit about how many messages, disk calls and log lines it may have
  * @param width about how many characters each of them may have
  */
 export const buildStory = (
-  { run, verdict, events }: ReportInput,
+  input: ReportInput,
   history: History,
-  { logs = [], messages = [], passing = [] }: Evidence,
+  evidence: Evidence,
   { limit, width }: { readonly limit: number; readonly width: number },
 ): Story | undefined => {
-  const [anomaly] = verdict.anomalies
+  const [anomaly] = input.verdict.anomalies
   if (anomaly === undefined || !history.timed) return undefined
+  const inputs = [input.run, input.verdict, history, evidence.logs, evidence.messages]
+  if (!analyses.get(anomaly)?.inputs.every((known, nth) => known === inputs[nth]))
+    analyses.set(anomaly, { inputs, analysis: analyze(anomaly, input, history, evidence) })
+  const { proof, isWholeRun, frame, span, terms, sent, choose } = analyses.get(anomaly)!.analysis
+  const { logs = [], messages = [], passing = [] } = evidence
+  const chosen = choose(sent.length === 0 ? Math.min(limit, PRINTS_MAX) : limit)
+  const shown =
+    proof.total > 0
+      ? chosen
+      : [
+          ...chosen.filter(({ isPrinted, from }) => !isPrinted || from !== anomaly.node),
+          ...selectCrashLines(anomaly, logs).map(toPrintedStep),
+        ]
+  if (shown.length === 0 && !isWholeRun) return undefined
+  const compared = compare(
+    shown,
+    sent,
+    [messages, passing].every(fitsReadLimit) ? passing : [],
+    span,
+  )
+  const shorten = (text: string): string => shortenAroundTerms(toPlainJson(text), terms, width)
+  const told = frame.filter(({ at, kind }) => kind !== 'fault' || at <= span[1])
+  const rows = toRows(shown, told, compared?.parting, shorten)
+  return { rows, isWholeRun, terms, comparison: compared?.sentence }
+}
+
+/** Finds the calls and faults of a story, and rates the steps between them. */
+const analyze = (
+  anomaly: Anomaly,
+  { run, verdict, events }: ReportInput,
+  history: History,
+  { logs = [], messages = [] }: Evidence,
+) => {
   const stuck = verdict.witness?.valid === false ? verdict.witness.partial.stuck : undefined
   const proof = buildProof(history, anomaly, events, { limit: PROOF_CALLS_MAX, width: 60, stuck })
   const planned = run?.schedule.calls?.length ?? Infinity
@@ -134,27 +176,8 @@ export const buildStory = (
     moments: [...frame.map(({ at }) => at), ...(anomaly.time === undefined ? [] : [anomaly.time])],
     node: proof.total === 0 ? anomaly.node : undefined,
   }
-  const room = sent.length === 0 ? Math.min(limit, PRINTS_MAX) : limit
   const usual = [...prints, ...around].filter((step) => !isInside(step))
-  const chosen = chooseSteps(steps, focus, room, usual)
-  const shown =
-    proof.total > 0
-      ? chosen
-      : [
-          ...chosen.filter(({ isPrinted, from }) => !isPrinted || from !== anomaly.node),
-          ...selectCrashLines(anomaly, logs).map(toPrintedStep),
-        ]
-  if (shown.length === 0 && !isWholeRun) return undefined
-  const compared = compare(
-    shown,
-    sent,
-    [messages, passing].every(fitsReadLimit) ? passing : [],
-    span,
-  )
-  const shorten = (text: string): string => shortenAroundTerms(toPlainJson(text), terms, width)
-  const told = frame.filter(({ at, kind }) => kind !== 'fault' || at <= span[1])
-  const rows = toRows(shown, told, compared?.parting, shorten)
-  return { rows, isWholeRun, terms, comparison: compared?.sentence }
+  return { proof, isWholeRun, frame, span, terms, sent, choose: rateSteps(steps, focus, usual) }
 }
 
 /** A call without an input is mostly a read. It shows the harm, and seldom causes it. */

@@ -103,7 +103,8 @@ class DependencyBuilder {
     this.markObservedAppends()
     const writes = this.writes()
     const known = { transactions, happened, observed, ambiguous }
-    return { ...known, ...groupIntoSessions(process, happened), ...reads, ...writes }
+    // Spreading several objects would take a tenth of the time for minimizing a proof.
+    return Object.assign(known, groupIntoSessions(process, happened), reads, writes)
   }
 
   private reads(): Pick<ReadDependencies, 'firstRead' | 'read' | 'source'> {
