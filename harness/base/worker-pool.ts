@@ -2,6 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import type { MessagePort } from 'node:worker_threads'
 import { Piscina } from 'piscina'
+import { isIsolated } from './isolation.ts'
 
 export interface WorkerPoolOptions {
   /** Maximum number of threads. Idle threads are kept for the next task. */
@@ -19,11 +20,21 @@ export interface WorkerPool<Task, Result> {
   destroy(): Promise<void>
 }
 
+/** Runs tasks in this thread. They are copied as for another thread, so that no code comes to rely on shared objects. */
+const createInlinePool = <Task, Result>(file: URL): WorkerPool<Task, Result> => ({
+  run: async (task, { name = 'default', transferList = [] } = {}) => {
+    const copy = structuredClone(task, { transfer: transferList })
+    return structuredClone(await (await import(file.href))[name](copy))
+  },
+  destroy: async () => {},
+})
+
 /** @param file the module whose default export runs a task: `new URL('./worker.js', import.meta.url)` */
 export const workerPool = <Task, Result>(
   file: URL,
   { threads, memoryBytes }: WorkerPoolOptions,
 ): WorkerPool<Task, Result> => {
+  if (!isIsolated()) return createInlinePool(file)
   const pool = new Piscina<Task, Result>({
     filename: fileURLToPath(file),
     minThreads: 0,

@@ -1,11 +1,13 @@
 /** The executor for this host: a pool of child processes that are reused between jobs. Some may be in the container engine. */
 import { setMaxListeners } from 'node:events'
+import { setImmediate } from 'node:timers/promises'
 import type { BackendName } from '../../results/backends.ts'
 import { INTERRUPTION } from '../../results/outcome.ts'
 import type { RemoteHost, RemoteWorkspace } from '../backends/backend.ts'
 import { backends, defaultConcurrency, estimateMs } from '../backends/index.ts'
 import { classifyError } from '../base/classify-error.ts'
-import { succeeds } from '../base/promises.ts'
+import { isIsolated } from '../base/isolation.ts'
+import { createSerialQueue, succeeds } from '../base/promises.ts'
 import { Checkout } from './checkout.ts'
 import {
   type Commit,
@@ -17,7 +19,7 @@ import {
   type RunResult,
   type RunWatcher,
 } from './executor.ts'
-import { JobRunner } from './job-runner.ts'
+import { type JobContext, JobRunner } from './job-runner.ts'
 import { RemoteWorkspaces } from './remote.ts'
 import { RunnerProcess } from './runner.ts'
 import { CoreSemaphore } from './slots.ts'
@@ -38,6 +40,7 @@ export class LocalExecutor implements Executor {
   private readonly idle: RunnerProcess[] = []
   private readonly slots = new Map<BackendName, CoreSemaphore>()
   private readonly here = new JobRunner()
+  private readonly inTurn = createSerialQueue()
   readonly remote = new RemoteWorkspaces()
   private readonly checkout = new Checkout()
   /** The commit that is checked out, and the working directory of its runs. */
@@ -85,8 +88,10 @@ export class LocalExecutor implements Executor {
       const { observer } = this.options
       // Runs on real hosts need the terminal too, because their fault commands may prompt for a password.
       const needsTerminal = watcher !== undefined || backends[backend].isExternal
-      if (needsTerminal && !job.commit && !observer && !host)
-        return this.here.run(job, { ...watcher, ...options, signal })
+      if ((!isIsolated() || (needsTerminal && !job.commit)) && !observer && !host)
+        return this.inTurn(() => this.runHere(job, { ...watcher, ...options, signal })).catch(
+          (error: unknown) => failedResult(job, classifyError(error)),
+        )
       observer?.onStart(job)
       const result = await this.runInChild(job, options, signal, host && { host, watcher }).catch(
         (error: unknown) => failedResult(job, classifyError(error)),
@@ -94,6 +99,20 @@ export class LocalExecutor implements Executor {
       observer?.onEnd(job, result)
       return result
     })
+  }
+
+  private async runHere(job: Job, context: JobContext): Promise<RunResult> {
+    // A simulation never yields to the event loop, so the timers of a search would starve.
+    await setImmediate()
+    if (job.commit === undefined) return this.here.run(job, context)
+    const [home, runner] = [process.cwd(), new JobRunner()]
+    process.chdir(await this.checkOut(job.commit, context.signal))
+    try {
+      return await runner.run(job, context)
+    } finally {
+      process.chdir(home)
+      await runner.close()
+    }
   }
 
   /** Ends all processes, and removes the containers that they have kept. */

@@ -1,13 +1,11 @@
-/** Runs the built CLI inside the test process. A new process per call would spend most of its time loading modules. */
+/**
+ * Runs the built CLI inside the test process, with its runs and its checks. A new process or thread would spend most of its time
+ * loading modules.
+ */
 import { Console } from 'node:console'
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import chalk from 'chalk'
 import { createSerialQueue } from '../base/promises.ts'
-
-const built = pathToFileURL(
-  join(import.meta.dirname, '../../dist/packed/harness/cli/command-line.js'),
-).href
+import { importBuilt, inThisThread } from './built.ts'
 
 export interface CommandResult {
   readonly exitCode: number
@@ -19,6 +17,8 @@ export interface CommandResult {
 export interface CommandOptions {
   readonly cwd: string
   readonly env?: Readonly<Record<string, string>>
+  /** Gives runs their processes and checks their threads, as for a user. Tests of limits, crashes and trust need that. */
+  readonly isIsolated?: boolean
   /** Called while the command runs, with each piece of its standard error. */
   readonly onStderr?: (text: string) => void
 }
@@ -34,11 +34,10 @@ export const commandIn =
 
 const run = async (
   args: readonly string[],
-  { cwd, env, onStderr }: CommandOptions,
+  { cwd, env, isIsolated, onStderr }: CommandOptions,
 ): Promise<CommandResult> => {
-  const { runCommandLine } = (await import(
-    /* @vite-ignore */ built
-  )) as typeof import('../cli/command-line.ts')
+  const { runCommandLine } =
+    await importBuilt<typeof import('../cli/command-line.ts')>('cli/command-line')
   const before = { cwd: process.cwd(), env: { ...process.env }, level: chalk.level, console }
   const [stdout, stderr] = [captureOutput(process.stdout), captureOutput(process.stderr, onStderr)]
   process.chdir(cwd)
@@ -46,7 +45,8 @@ const run = async (
   chalk.level = 0
   globalThis.console = new Console(process.stdout, process.stderr)
   try {
-    const exitCode = await runCommandLine(args, () => {})
+    const command = () => runCommandLine(args, () => {})
+    const exitCode = await (isIsolated ? command() : inThisThread(command))
     return { exitCode, stdout: stdout.end(), stderr: stderr.end() }
   } finally {
     stdout.end()

@@ -2,10 +2,9 @@
  * The table of exit codes in docs/concepts/runs.md: every command that executes runs, in every scenario. The tested system is a
  * user's file in the simulation.
  */
-import { cpSync, mkdtempSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { execa } from 'execa'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { commandIn } from './command.ts'
@@ -79,12 +78,18 @@ const writeConfig = (scenario: Scenario): string => {
   return 'config.json'
 }
 
+/** The environment in which the system creates a file when a run begins. */
+export const announceStarts = (folder: string) => ({ STARTED_FILE: join(folder, 'started') })
+
 /** Runs a command in this process, or in a child process if the scenario sends Ctrl-C. */
-const execute = async ({ isInterrupted }: Scenario, args: readonly string[]) => {
-  if (!isInterrupted) return commandIn({ cwd, env: queueEnv })(...args)
-  const { child, awaitText } = startSchism(args, { cwd })
-  await awaitText(/\S/)
-  await delay(500)
+const execute = async (scenario: Scenario, args: readonly string[]) => {
+  // A real `bisect` starts new processes for each commit.
+  const isIsolated = args[0] === 'bisect' && scenario === scenarios.violation
+  if (!scenario.isInterrupted) return commandIn({ cwd, env: queueEnv, isIsolated })(...args)
+  const { STARTED_FILE } = announceStarts(cwd)
+  rmSync(STARTED_FILE, { force: true })
+  const { child } = startSchism(args, { cwd, env: { STARTED_FILE } })
+  await expect.poll(() => existsSync(STARTED_FILE), { timeout: 300_000 }).toBe(true)
   child.kill('SIGINT')
   return child
 }
@@ -104,14 +109,11 @@ const record = async (scenario: Scenario): Promise<string> => {
 /** The run to bisect. It reads its mode from the checked-out commit. */
 const finding: Scenario = { ...scenarios.violation!, mode: '@mode' }
 
-/**
- * Builds the arguments for a hunt or campaign. To be interrupted, it gets many short runs, because it prints progress only
- * when a run ends.
- */
+/** Builds the arguments for a hunt or campaign. To be interrupted, it gets many short runs. */
 const describeSearch = (scenario: Scenario): readonly string[] =>
   scenario.isInterrupted
     ? describeRun({ ...scenario, parameters: {} })
-    : [...describeRun(scenario), '--runs=2', '--shrink=1ms']
+    : [...describeRun(scenario), '--runs=2', '--shrink-runs=0']
 
 const commands: Readonly<Record<string, (scenario: Scenario) => Promise<readonly string[]>>> = {
   test: async (scenario) => ['test', ...describeRun(scenario)],
@@ -152,9 +154,15 @@ const prepareFolder = async (): Promise<void> => {
   await git('checkout', 'lose-writes')
 }
 
-/** Defines a test for each cell of the table. `prepare` returns the options that say where the runs execute. */
-export const testExitCodes = (prepare: (cwd: string) => Promise<readonly string[]>): void => {
-  let executorOptions: readonly string[]
+/** The options that say where the runs execute. An interrupted simulation must have a process of its own, to be killed. */
+type ExecutorOptions = Readonly<Record<'usual' | 'interrupted', readonly string[]>>
+
+/** Defines a test for each cell of the table that `isWanted` accepts. */
+export const testExitCodes = (
+  prepare: (cwd: string) => Promise<ExecutorOptions>,
+  isWanted = (_command: string, _scenario: string) => true,
+): void => {
+  let executorOptions: ExecutorOptions
 
   beforeAll(async () => {
     await prepareFolder()
@@ -162,14 +170,14 @@ export const testExitCodes = (prepare: (cwd: string) => Promise<readonly string[
   })
 
   describe.each(Object.entries(commands))('%s', (name, makeArguments) => {
-    test.each(Object.entries(scenarios))(
+    test.each(Object.entries(scenarios).filter(([scenario]) => isWanted(name, scenario)))(
       'exits with the documented code in the scenario "%s"',
       async (_, scenario) => {
         const { exitCode, stdout, stderr } = await execute(scenario, [
           ...(await makeArguments(scenario)),
           name === 'ci' ? '--output' : '--store',
           scenario.store ?? `store-${count++}`,
-          ...executorOptions,
+          ...executorOptions[scenario.isInterrupted ? 'interrupted' : 'usual'],
         ])
         expect(exitCode, `${stdout}\n${stderr}`).toBe(
           name === 'bisect' ? scenario.bisect : scenario.code,

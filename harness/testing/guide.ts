@@ -2,22 +2,30 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
+import { split } from 'shlex'
 import { expect } from 'vitest'
+import { withTempFolder } from '../base/temp-folder.ts'
+import { commandIn } from './command.ts'
+import { runInTerminal } from './terminal.ts'
 
 /** A command of the page, or a file that it shows. */
 interface Step {
   readonly file?: string
   readonly text: string
+  /** Where the command runs. Default: in a shell, with its output in a pipe. */
+  readonly place?: keyof typeof runners
 }
 
-/** Parses a docs page into sections, and keeps those that contain steps. */
+/** Parses a docs page into sections, and keeps those that contain steps. The commands of a tutorial run in a terminal. */
 export const readGuide = (page: string) =>
   readFileSync(join(import.meta.dirname, '../../docs', page), 'utf8')
     .split(/^## /m)
     .flatMap((section) => {
-      const steps = [...section.matchAll(/^```(?:sh|\w+ (\S+))\n([\s\S]*?)^```$/gm)].flatMap(
-        stepsOf,
-      )
+      const steps = [...section.matchAll(/^```(?:sh|\w+ (\S+))\n([\s\S]*?)^```$/gm)]
+        .flatMap(stepsOf)
+        .map(
+          (step): Step => (page.startsWith('tutorials/') ? { ...step, place: 'terminal' } : step),
+        )
       return steps.length === 0 ? [] : [{ title: section.split('\n')[0]!, steps }]
     })
 
@@ -29,32 +37,65 @@ const stepsOf = ([, file, text = '']: RegExpMatchArray): readonly Step[] =>
         .map((line) => ({ text: line }))
     : [{ file, text }]
 
-/**
- * Writes a file or runs a command. A command must succeed, unless a comment such as `# exit code 1: lost` says otherwise.
- * @returns the working directory after the step
- */
-export const runGuideStep = async ({ file, text }: Step, at: string): Promise<string> => {
-  if (file !== undefined) {
-    writeFileSync(join(at, file), text)
-    return at
-  }
-  const [, code = '0', anomaly = 'lost|stale|too-low'] =
-    /# exit code (\d+)(?:: (\S+))?$/.exec(text) ?? []
+interface StepResult {
+  readonly exitCode: number | undefined
+  readonly stdout: string
+  readonly all: string
+  /** The working directory afterwards. */
+  readonly cwd: string
+}
+
+const runInPipe = async (line: string, cwd: string): Promise<StepResult> => {
   const { exitCode, stdout, all, stdio } = await execa(
     'bash',
-    ['-c', `${text}\ncode=$?\npwd >&3\nexit $code`],
+    ['-c', `${line}\ncode=$?\npwd >&3\nexit $code`],
     {
-      cwd: at,
+      cwd,
       reject: false,
       all: true,
       env: { NO_COLOR: '1' },
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
     },
   )
+  return { exitCode, stdout, all, cwd: String(stdio[3]).trim() }
+}
+
+const runOnTerminal = (line: string, cwd: string): Promise<StepResult> =>
+  withTempFolder(async (folder) => {
+    const file = join(folder, 'cwd')
+    const { exitCode, text } = await runInTerminal(
+      `${line}\ncode=$?\npwd >'${file}'\nexit $code`,
+      cwd,
+    )
+    // The progress comes before the result.
+    const stdout = text.slice(Math.max(0, text.search(/^(VALID|VIOLATION) /m)))
+    return { exitCode, stdout, all: text, cwd: readFileSync(file, 'utf8').trim() }
+  })
+
+const runInThisProcess = async (line: string, cwd: string): Promise<StepResult> => {
+  if (!line.startsWith('npx schism ')) return runInPipe(line, cwd)
+  const result = await commandIn({ cwd })(...split(line.replace(/ # .*/, '')).slice(2))
+  return { ...result, all: `${result.stderr}\n${result.stdout}`, cwd }
+}
+
+const runners = { pipe: runInPipe, terminal: runOnTerminal, 'this process': runInThisProcess }
+
+/**
+ * Writes a file or runs a command. A command must succeed, unless a comment such as `# exit code 1: lost` says otherwise.
+ * @returns the working directory after the step
+ */
+export const runGuideStep = async ({ file, text, place }: Step, at: string): Promise<string> => {
+  if (file !== undefined) {
+    writeFileSync(join(at, file), text)
+    return at
+  }
+  const [, code = '0', anomaly = 'lost|stale|too-low'] =
+    /# exit code (\d+)(?:: (\S+))?$/.exec(text) ?? []
+  const { exitCode, stdout, all, cwd } = await runners[place ?? 'pipe'](text, at)
   expect(exitCode, `${text}\n${all}`).toBe(Number(code))
   // The comment quotes the headline, or names the anomaly in the lines below it.
   const violation = new RegExp(`^VIOLATION (.*(${anomaly})|[^]*[( ](${anomaly})[,:])`)
   if (exitCode === 1) expect(stdout).toMatch(violation)
   if (text.includes(' test ') && exitCode === 0) expect(stdout).toMatch(/^VALID /)
-  return String(stdio[3]).trim()
+  return cwd
 }

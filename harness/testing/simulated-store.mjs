@@ -1,6 +1,6 @@
 // A user's system for the simulation: one node with registers. Its option `mode` chooses how it misbehaves, with the
 // same names as in lin-kv-node.mjs. The mode `@mode` is read from the file `mode` beside this one.
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 
 const HEALTHY_REQUESTS = 20
 
@@ -9,6 +9,8 @@ const readMode = ({ mode }) =>
 
 const startNode = (mode, world) => {
   if (mode === 'never-start') throw new Error('the node does not start')
+  // Tests of Ctrl-C wait for this file.
+  if (process.env.STARTED_FILE) writeFileSync(process.env.STARTED_FILE, '')
   const { storage } = world
   let requests = 0
   const answer = ({ type, key, value }) => {
