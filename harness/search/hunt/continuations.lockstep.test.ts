@@ -1,6 +1,6 @@
 /** The continuations of a rare moment, on a small store that compacts its log. */
+
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
 import type { RunRecord } from '../../../results/run.ts'
 import { backends } from '../../backends/index.ts'
@@ -9,17 +9,14 @@ import { makeSearchJob, type RunResult } from '../../executor/executor.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
 import { planRun } from '../../run/plan.ts'
 import { loadSystem } from '../../targets/resolve.ts'
+import { createJobRunner } from '../../testing/built.ts'
+import { locatePython } from '../../testing/toolchains.ts'
 import { findAbilities } from './abilities.ts'
 import { createGuidedChooser } from './choosers.ts'
 import { withContinuations } from './continuations.ts'
 import type { Hunt } from './draw.ts'
 
-// The checker's thread needs the built code.
-const built = join(import.meta.dirname, '../../../dist/packed/harness/executor/job-runner.js')
-const { JobRunner } = (await import(
-  pathToFileURL(built).href
-)) as typeof import('../../executor/job-runner.ts')
-const runner = new JobRunner()
+const runner = await createJobRunner()
 afterAll(() => runner.close())
 
 const { signal } = new AbortController()
@@ -33,7 +30,7 @@ const execute = (run: RunRecord): Promise<RunResult> =>
 
 /** Shows a hunt one run without faults, again and again, until it has continued a moment of that run. */
 const continueMoment = async (mode: string) => {
-  const program = `python3 -S '${join(import.meta.dirname, 'testing/compacting-kv.py')}' ${mode}`
+  const program = `${locatePython()} -S '${join(import.meta.dirname, 'testing/compacting-kv.py')}' ${mode}`
   const userSystem = { program, workload: 'lin-kv' }
   const target = await loadSystem({ system: 'compacting-kv.py', userSystem })
   const { spec, catalog } = target
@@ -66,7 +63,7 @@ test('continuations repeat a run up to its snapshot, and a correct store survive
   expect(results).toHaveLength(7)
   for (const result of results) {
     expect(listEarlyCalls(result)).toEqual(listEarlyCalls(first))
-    expect(result.verdict.outcome).toBe('valid')
+    expect(result.verdict).toMatchObject({ outcome: 'valid', anomalies: [] })
   }
   const tried = { 'with a restart afterwards': 1, 'with a fault just there': 1, 'with a round': 1 }
   expect(covered).toEqual([{ unit: 'rare moment', places: 1, tried, left: 0 }])

@@ -46,7 +46,10 @@ def execute(body):
     if kind == "cas" and values[key] != body["from"]:
         return {"type": "error", "code": 22}
     values[key] = body["to" if kind == "cas" else "value"]
-    os.write(log, json.dumps([key, values[key]]).encode() + b"\n")
+    record = json.dumps([key, values[key]]).encode() + b"\n"
+    # A disk that fills up takes only a part of a write.
+    while record:
+        record = record[os.write(log, record) :]
     os.fsync(log)
     records += 1
     if records % 60 == 0:
