@@ -1,9 +1,12 @@
 import { availableParallelism } from 'node:os'
+import { relative } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { withForwardSlashes } from './results/platform.ts'
+import { estimateSeconds } from './scripts/suite/durations.ts'
 import { replaceExportGettersPlugin } from './scripts/suite/plain-exports.ts'
 import { ShortReporter } from './scripts/suite/reporter.ts'
-import { chooseSeed } from './scripts/suite/seed.ts'
+import { readGivenSeed } from './scripts/suite/seed.ts'
 import {
   findMissingTools,
   INSTALL_COMMAND,
@@ -22,8 +25,7 @@ if (missingTools.size > 0 && mustRunEveryTest) {
 }
 const unusedTools = [...missingTools.keys()]
 
-const seed = chooseSeed(import.meta.dirname)
-process.env.SCHISM_SEED = `${seed}`
+const seed = readGivenSeed()
 
 const unportable = listUnportableTests()
 const exclude = [
@@ -48,7 +50,7 @@ const env = {
 /** A busy machine needs time; one that is not never waits that long. */
 const expect = { poll: { timeout: 30_000 } }
 
-const setupFiles = ['./scripts/suite/seed-fast-check.ts']
+const setupFiles = ['./scripts/suite/set-up.ts']
 
 /** The tests of `npm test`. */
 const unit = {
@@ -61,8 +63,8 @@ const unit = {
     expect,
     // Files share a process, and what it has loaded: none changes what another one sees.
     isolate: false,
-    // Some files mostly wait for the processes that they start.
-    maxWorkers: availableParallelism() + 2,
+    // Each further process would load and compile schism once more.
+    maxWorkers: availableParallelism(),
     server,
     env,
     // The slowest tests take a minute on a quiet machine, and several on a busy one.
@@ -104,19 +106,12 @@ const browser = {
   },
 }
 
-/** Vitest begins with the largest files. These take long for their size: if one began last, the others would wait for it. */
-const LONGEST = [
-  /\/(guides|shop|agreement|in-engine)\.lockstep\.docker\.test/,
-  /\/(conformance|guide|random-schedules|hunt|queue\.redis|known-bug|versions|replay|ci)\.docker\.test/,
-  /\/(programs|queue\.redis|campaign|exit-codes(\.redis)?|hunt\/memory|hunt\/determinism|transactional-store)\.test/,
-]
-
-/** Starts the longest files first. */
+/** Starts the longest files first. If one of them began last, the other processes would wait for it. */
 class Sequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number =>
-      Number(!LONGEST.some((names) => names.test(moduleId)))
-    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b))
+    const estimate = ({ moduleId }: TestSpecification): number =>
+      estimateSeconds(withForwardSlashes(relative(import.meta.dirname, moduleId)))
+    return (await super.sort(files)).toSorted((a, b) => estimate(b) - estimate(a))
   }
 }
 

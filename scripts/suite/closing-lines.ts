@@ -9,7 +9,8 @@ export interface TestOutcome {
 }
 
 export interface TestRunFacts {
-  readonly seed: number
+  /** The value of `SCHISM_SEED`, if it is set. */
+  readonly seed: number | undefined
   /** The tools whose test files were not loaded. */
   readonly unusedTools: readonly Tool[]
   /** Patterns of the files that cannot be loaded on this platform. */
@@ -32,7 +33,7 @@ export const formatSuiteSummary = (
 ): readonly string[] => {
   const inState = (wanted: TestOutcome['state']) => tests.filter(({ state }) => state === wanted)
   const skipped = inState('skipped')
-  const lines = [`Random tests used SCHISM_SEED=${seed}.`]
+  const lines = seed === undefined ? [] : [`Random tests used SCHISM_SEED=${seed}.`]
   if (unusedTools.length > 0) {
     const needs = new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(
       unusedTools.map((tool) => `${tools[tool].name} (*.${tool}.test.ts)`),

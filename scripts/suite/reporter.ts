@@ -2,13 +2,18 @@
  * Vitest's default reporter, shortened so that a passing run fits a screen. Failures appear in full, with the console output
  * of the failed tests. In `.ci/run`, a skipped test fails the run, unless it lacks an optional toolchain.
  */
+import { relative } from 'node:path'
 import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node'
+import { withForwardSlashes } from '../../results/platform.ts'
+import { root } from '../setup.mjs'
 import {
   formatSuiteSummary,
   isAvoidableSkip,
   type TestOutcome,
   type TestRunFacts,
 } from './closing-lines.ts'
+import { estimateSeconds, estimateSecondsLeft, recordDurations } from './durations.ts'
+import { chooseSeed } from './seed.ts'
 import { allToolNames, mustRunEveryTest, type Tool } from './tools.ts'
 
 const MIN_PROGRESS_INTERVAL_MS = 30_000
@@ -24,8 +29,13 @@ const listOutcomes = (module: TestModule): readonly TestOutcome[] => {
   return module.errors().length > 0 ? [...outcomes, { state: 'failed' }] : outcomes
 }
 
+const describeTimeLeft = (seconds: number): string =>
+  seconds < 60 ? 'less than a minute left' : `about ${Math.round(seconds / 60)} min left`
+
 export class ShortReporter extends DefaultReporter {
-  private finishedFiles = 0
+  /** When each file began, ms. It is infinite before that, and minus infinite after its end. */
+  private readonly starts = new Map<string, number>()
+  private readonly tookS: Record<string, number> = {}
   private progressTimer: NodeJS.Timeout | undefined
 
   constructor(private readonly facts: TestRunFacts) {
@@ -34,26 +44,47 @@ export class ShortReporter extends DefaultReporter {
 
   override onTestRunStart(files: readonly TestSpecification[]): void {
     super.onTestRunStart(files)
-    this.finishedFiles = 0
-    // On a terminal, Vitest shows the progress in place.
-    if (!this.isTTY) this.scheduleProgress(files.length, 0)
+    this.starts.clear()
+    for (const { moduleId } of files)
+      this.starts.set(withForwardSlashes(relative(root, moduleId)), Infinity)
+    this.scheduleProgress(0)
+  }
+
+  override onTestModuleQueued(module: TestModule): void {
+    super.onTestModuleQueued(module)
+    this.starts.set(module.relativeModuleId, performance.now())
   }
 
   /** Schedules the next progress line. The intervals grow with the elapsed time, so half an hour prints only 16 lines. */
-  private scheduleProgress(files: number, elapsedMs: number): void {
+  private scheduleProgress(elapsedMs: number): void {
     const intervalMs = Math.max(MIN_PROGRESS_INTERVAL_MS, elapsedMs / 4)
     this.progressTimer = setTimeout(() => {
-      const seconds = Math.round((elapsedMs + intervalMs) / 1000)
-      this.log(
-        `${String(seconds).padStart(5)} s  ${this.finishedFiles} of ${files} test files done`,
-      )
-      this.scheduleProgress(files, elapsedMs + intervalMs)
+      this.log(this.describeProgress(Math.round((elapsedMs + intervalMs) / 1000)))
+      this.scheduleProgress(elapsedMs + intervalMs)
     }, intervalMs).unref()
   }
 
+  private describeProgress(elapsedS: number): string {
+    const files = [...this.starts].map(([file, start]) => ({
+      estimateS: estimateSeconds(file),
+      ranS: Math.max(0, performance.now() - start) / 1000,
+    }))
+    const done = files.filter(({ ranS }) => ranS === Infinity).length
+    const left = describeTimeLeft(estimateSecondsLeft(files, elapsedS))
+    return `${String(elapsedS).padStart(5)} s  ${done} of ${files.length} test files done, ${left}`
+  }
+
   protected override printTestModule(module: TestModule): void {
-    this.finishedFiles++
-    if (module.state() === 'failed') super.printTestModule(module)
+    const file = module.relativeModuleId
+    this.tookS[file] = (performance.now() - this.starts.get(file)!) / 1000
+    this.starts.set(file, -Infinity)
+    if (module.state() !== 'failed') return
+    super.printTestModule(module)
+    // A fix changes the code, and with it the seed.
+    const project = module.project.name === 'unit' ? '' : ` --project=${module.project.name}`
+    this.log(
+      `   to repeat: SCHISM_SEED=${chooseSeed(module.moduleId)} npm test -- ${file}${project}`,
+    )
   }
 
   /** Adds the tools whose projects the command line left out, as `npm test` does. */
@@ -67,6 +98,7 @@ export class ShortReporter extends DefaultReporter {
   override onTestRunEnd(...end: Parameters<DefaultReporter['onTestRunEnd']>): void {
     clearTimeout(this.progressTimer)
     super.onTestRunEnd(...end)
+    if (process.env.SCHISM_RECORD_TIMES) recordDurations(this.tookS)
     const [modules] = end
     const facts = { ...this.facts, unusedTools: this.listUnusedTools() }
     for (const line of formatSuiteSummary(modules.flatMap(listOutcomes), facts)) this.log(line)

@@ -1,21 +1,26 @@
 /** Chooses the seed of the random tests. */
-import { spawnSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname } from 'node:path'
+import { digest, listSources } from '../acceptance/sources.ts'
 
 /** Leaves room to add the number of an input, within the 32 bits that the generators use. */
 const SEEDS = 1_000_000_000
 
-/** Returns `SCHISM_SEED`, or else a number that follows from the commit. Without git, the changelog stands in for the commit. */
-export const chooseSeed = (root: string, env = process.env): number => {
+/** Returns `SCHISM_SEED`, if it is set. @throws if it is no seed */
+export const readGivenSeed = (env = process.env): number | undefined => {
   const given = env.SCHISM_SEED
-  if (given !== undefined) {
-    if (!/^\d{1,9}$/.test(given))
-      throw new Error(`SCHISM_SEED=${given}: expected an integer of at most nine digits`)
-    return Number(given)
-  }
-  const git = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root })
-  const version = git.status === 0 ? git.stdout : readFileSync(join(root, 'CHANGELOG.md'))
-  return createHash('sha256').update(version).digest().readUInt32BE() % SEEDS
+  if (given === undefined || /^\d{1,9}$/.test(given)) return given ? Number(given) : undefined
+  throw new Error(`SCHISM_SEED=${given}: expected an integer of at most nine digits`)
+}
+
+/** Returns a number that follows from the code in a folder and below it. Tests and prose do not count. */
+export const deriveSeed = (folder: string): number =>
+  Number.parseInt(digest(listSources(folder), null, folder).slice(0, 12), 16) % SEEDS
+
+const derived = new Map<string, number>()
+
+/** Returns `SCHISM_SEED`, or else a seed that changes with the code beside a test file. */
+export const chooseSeed = (testFile: string): number => {
+  const folder = dirname(testFile)
+  if (!derived.has(folder)) derived.set(folder, readGivenSeed() ?? deriveSeed(folder))
+  return derived.get(folder)!
 }

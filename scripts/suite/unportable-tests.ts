@@ -17,7 +17,7 @@ const posixOnly = [
   'harness/library/{docs,run/run}',
   'harness/executor/queue/*',
   'harness/base/uncaught',
-  'harness/targets/{hosts,programs}',
+  'harness/targets/{hosts,programs,tutorial}',
   'systems/protocols/stdio/stdio',
   'results/store',
   // These tests make symbolic links or Unix sockets, or read the modes of files.
@@ -35,7 +35,7 @@ const posixOnly = [
   'harness/targets/compose/compose',
   'harness/search/replay/findings',
   'harness/targets/{drivers,misbehaviour,odd-compose-files,resolve}',
-  'scripts/{docs,findings,api/api}',
+  'scripts/{docs,findings,start,api/api}',
   // These tests remove open files, or expect the line ends and socket errors of POSIX.
   'harness/backends/shared/node/{journal,world}',
 ]
