@@ -1,8 +1,8 @@
-/** Follows docs/tutorials/first-run.md, with containers. */
+/** Follows docs/tutorials/first-run.md, with containers and in a terminal. */
 import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import { execa } from 'execa'
 import { expect, test } from 'vitest'
+import { runInTerminal } from '../harness/testing/terminal.ts'
 import { root } from './setup.mjs'
 import { makeClone } from './suite/clone.ts'
 
@@ -13,21 +13,18 @@ const clone = makeClone('bin', 'dist')
 mkdirSync(join(clone, 'node_modules/.bin'), { recursive: true })
 symlinkSync(join(root, 'bin/schism.mjs'), join(clone, 'node_modules/.bin/schism'))
 
-const run = (line: string) =>
-  execa(line, { shell: true, cwd: clone, all: true, reject: false, env: { NO_COLOR: '1' } })
+const README = readFileSync(join(root, 'README.md'), 'utf8')
 
 test('npm start loses writes of Redis in containers, and leaves a report', async () => {
-  const { exitCode, all } = await run(start!)
-  expect(exitCode, all).toBe(0)
+  const { exitCode, text } = await runInTerminal(start!, clone)
+  expect(exitCode, text).toBe(0)
   // The faults are random, and may spare the primary. The command then says so, and goes on to a simulation.
-  expect(all).toMatch(/^VIOLATION {2}redis-sentinel lost |did not show lost writes this time/m)
+  expect(text).toMatch(/^VIOLATION {2}redis-sentinel lost |did not show lost writes this time/m)
   expect(existsSync(join(clone, 'results/runs/latest/report.html'))).toBe(true)
 })
 
-test('the other commands of the tutorial are valid', async () => {
+test('the other commands of the tutorial, and the classic run of the README, are valid', async () => {
   expect(tests).toHaveLength(2)
-  for (const line of tests) {
-    const { stdout, all } = await run(`${line} --seed 1`)
-    expect(stdout, all).toMatch(/^VALID /)
-  }
+  for (const line of [...tests, /^npx schism test etcd .*/m.exec(README)![0]])
+    expect((await runInTerminal(`${line} --seed 1`, clone)).text).toMatch(/^VALID /m)
 })

@@ -1,20 +1,39 @@
-/** Runs `npm start` in a clone whose build does nothing, and whose `schism` only prints its command. */
+/** Runs `npm start` without containers, in a clone whose build does nothing. */
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
+import { runInTerminal } from '../harness/testing/terminal.ts'
+import { root } from './setup.mjs'
 import { makeClone } from './suite/clone.ts'
 
-const clone = makeClone('dist')
-mkdirSync(join(clone, 'bin'))
-writeFileSync(join(clone, 'bin/schism.mjs'), `console.log(process.argv.slice(2).join(' '))`)
+/** Makes a clone whose `schism` is this module. */
+const makeCloneWith = (schism: string): string => {
+  const clone = makeClone('dist')
+  mkdirSync(join(clone, 'bin'))
+  writeFileSync(join(clone, 'bin/schism.mjs'), schism)
+  return clone
+}
+
+test('without Docker, npm start shows a stale read in a simulation, and its story reads well in a terminal', async () => {
+  const real = pathToFileURL(join(root, 'bin/schism.mjs'))
+  const clone = makeCloneWith(
+    `process.argv.push('--shrink-runs=5', '--jobs=1', '--budget=1h')\nawait import('${real}')`,
+  )
+  const env = { DOCKER_HOST: 'unix:///nowhere/docker.sock', SCHISM_INSTALL_DOCKER: '' }
+  const { exitCode, text } = await runInTerminal('npm start', clone, env)
+  expect(exitCode, text).toBe(0)
+  expect(text).toMatch(/^VIOLATION {2}raft .*^what happened.* n\d → n\d.*^run {2}/ms)
+})
 
 test('npm start falls back to a simulation, with a one-line reason, if Docker responds but does not work', async ({
   onTestFinished,
 }) => {
+  const clone = makeCloneWith(`console.log(process.argv.slice(2).join(' '))`)
   const engine = createServer(({ url }, response) =>
     response
       .writeHead(url === '/_ping' ? 200 : 500, { 'Content-Type': 'application/json' })

@@ -12,7 +12,7 @@ afterAll(() => rmSync(store, { recursive: true }))
 test('finds a violation, and stores its run as a finding', async () => {
   const asked =
     'hunt etcd --workload register -o reads=serializable --promise linearizable --faults partition ' +
-    '--nodes 3 --time-limit 10 --backend docker --shrink 1s'
+    '--nodes 3 --time-limit 10 --backend docker --shrink-runs 3'
   const { stdout, stderr, exitCode } = await execa(
     'node',
     [

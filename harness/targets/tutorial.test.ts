@@ -1,9 +1,9 @@
-/** Follows docs/tutorials/find-and-fix-a-bug.md in an empty project, and compares the output with the output on the page. */
+/** Follows docs/tutorials/find-and-fix-a-bug.md in a terminal, and compares the visible text with the output on the page. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
+import { runInTerminal } from '../testing/terminal.ts'
 
 const root = join(import.meta.dirname, '../..')
 const cwd = mkdtempSync(join(tmpdir(), 'schism-tutorial-'))
@@ -17,14 +17,9 @@ const runCommand = async (command: string): Promise<string> => {
   const line = command
     .replace(/^npx /, 'node_modules/.bin/')
     // On a busy machine, the default time limit would end the minimization at a different run.
-    .replace(' shrink ', ' shrink --shrink 30m ')
-  const env = { NO_COLOR: '1', GITHUB_ACTIONS: '', XDG_STATE_HOME: join(cwd, 'state') }
-  const { exitCode, all } = await execa('bash', ['-c', line], {
-    cwd,
-    env,
-    all: true,
-    reject: false,
-  })
+    .replace(' shrink ', ' shrink --shrink-runs 100000 ')
+  const env = { GITHUB_ACTIONS: '', XDG_STATE_HOME: join(cwd, 'state') }
+  const { exitCode, text: all } = await runInTerminal(line, cwd, env)
   expect(exitCode, `${command}\n${all}`).toBe(expected)
   return all
 }

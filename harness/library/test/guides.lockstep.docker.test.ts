@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { readGuide, runGuideStep } from '../../testing/guide.ts'
+import { installShop } from '../../testing/shop.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'schism-guides-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
@@ -28,8 +29,9 @@ test(
     const steps = readSteps('tutorials/application.md')
     const fix = steps.findIndex(({ text }) => text.startsWith('sed '))
     // The budget only allows for a slow machine.
-    for (const { text } of steps.slice(0, fix))
-      at = await runGuideStep({ text: text.replace(' hunt ', ' hunt --budget 1h ') }, at)
+    const limits = ' hunt --budget 1h --shrink-runs 25 '
+    for (const step of steps.slice(0, fix))
+      at = await runGuideStep({ ...step, text: step.text.replace(' hunt ', limits) }, at)
     const run = join(at, 'results/runs/latest')
     const page = readFileSync(join(run, 'report.md'), 'utf8')
     expect(page).toMatch(
@@ -42,6 +44,15 @@ test(
   },
   TIMEOUT_MS,
 )
+
+test('the test in the README finds the double charge', async () => {
+  const at = createProject()
+  await installShop(at)
+  for (const step of readSteps('../README.md')) await runGuideStep(step, at)
+  const words = '--faults partition:payments-to-worker --time-limit 6 --backend lockstep --seed 1'
+  const text = `BUGS=no-payment-key npx schism test app.schism.js ${words}   # exit code 1: duplicated`
+  await runGuideStep({ text }, at)
+})
 
 test(
   'each recipe finds its mistake',

@@ -163,24 +163,16 @@ describe('the clocks of a docker cluster', () => {
   })
 
   it('jump in a paused node without resuming it', async () => {
-    const pauseAndJump = async (): Promise<void> => {
-      await cluster.processes!.pause(['n1'])
-      await logDuration('install, paused', () => clocks().set(['n1'], { kind: 'jump', ms: FIRST }))
-    }
-    // The pause may catch a thread in the few bytes that the patch replaces. schism then rightly refuses.
-    await pauseAndJump().catch(async (error: Error) => {
-      expect(error.message).toContain('never stops')
-      await cluster.processes!.resume(['n1'])
-      await clocks().clear('jump')
-      await pauseAndJump()
-    })
-    expect((await cluster.processes!.state('n1')).state).toBe('paused')
-    const { n1 } = await clocks().read(['n1'])
-    expect(n1).toMatchObject([{ process: 'spin', offsetMs: FIRST }])
+    // The thread of n2 sleeps. A spinning one may be paused in the few bytes that the patch replaces, and schism then rightly refuses.
+    await cluster.processes!.pause(['n2'])
+    await logDuration('install, paused', () => clocks().set(['n2'], { kind: 'jump', ms: FIRST }))
+    expect((await cluster.processes!.state('n2')).state).toBe('paused')
+    const { n2 } = await clocks().read(['n2'])
+    expect(n2).toMatchObject([{ process: 'spin', offsetMs: FIRST }])
     await logDuration('clear, paused', () => clocks().clear('jump'))
-    expect((await cluster.processes!.state('n1')).state).toBe('paused')
-    await cluster.processes!.resume(['n1'])
-    expect(await readMeasurements('n1')).toMatchObject({ wrong: 0 })
+    expect((await cluster.processes!.state('n2')).state).toBe('paused')
+    await cluster.processes!.resume(['n2'])
+    expect(await readMeasurements('n2')).toMatchObject({ wrong: 0 })
   })
 
   it('jump in a process stopped by SIGSTOP without continuing it', async () => {

@@ -180,18 +180,17 @@ describe('shaped links', () => {
       ((replies.length - 9) * 1442 * 8) / (replies.at(-1)!.atMs - replies[8]!.atMs)
     const links = [shaped[0]!, { from: 'clients', to: 'n3' }]
     await logDuration('rate', () => traffic().shape(links, { kind: 'rate', kbitS: 1000 }))
-    /** Takes the best rate of up to ten measurements, because a busy machine lowers some of them. */
-    const best = async (link: Link): Promise<number> => {
-      const rates: number[] = []
-      while (rates.length < 10 && Math.max(0, ...rates) < 1500)
-        rates.push(rate((await traffic().echo([link], options))[0]!))
-      return Math.max(...rates)
-    }
     for (const limited of (await traffic().echo(links, options)).map(rate))
       expect(limited).toBeLessThan(1200)
-    expect(await best(other)).toBeGreaterThan(1500)
+    // A busy host lowers any measured rate, so only the kernel can tell that a link has no limit.
+    const listLimitedNodes = async (): Promise<readonly string[]> => {
+      const nodes = ['n1', 'n2', 'n3']
+      const settings = await Promise.all(nodes.map(traces))
+      return nodes.filter((_, nth) => /qdisc|ifb/.test(settings[nth]!))
+    }
+    expect(await listLimitedNodes()).toEqual(['n1', 'n3'])
     await traffic().clear('rate')
-    expect(await best(shaped[0]!)).toBeGreaterThan(1500)
+    expect(await listLimitedNodes()).toEqual([])
   })
 
   it('hold packets and release them all in order', async () => {

@@ -83,7 +83,7 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
   afterAll(() => isolatedEngine('down'))
 
   test('a hunt of a program gives the same history as on the host, and its finding can be stopped', async () => {
-    const hunt = ['hunt', ...PROGRAM, ...'--seeds 1..20 --jobs 1 --shrink 1ms --json'.split(' ')]
+    const hunt = ['hunt', ...PROGRAM, ...'--seeds 1..20 --jobs 1 --shrink-runs 0 --json'.split(' ')]
     const histories = []
     for (const schism of [onHost, inEngine]) {
       const { exitCode, stdout, stderr } = await schism(...hunt, '--keep', 'findings')
