@@ -21,6 +21,7 @@ const { values, positionals } = parseArgs({
     again: { type: 'boolean', default: false },
     budget: { type: 'string', default: '60s' },
     shrink: { type: 'string', default: '60s' },
+    'shrink-runs': { type: 'string' },
     seeds: { type: 'string', default: '1..1000' },
     jobs: { type: 'string', default: String(cpus().length) },
     containers: { type: 'string' },
@@ -38,7 +39,9 @@ const elapsedSeconds = ({ tookMs }) => Math.round(tookMs / 100) / 10
 
 const huntBug = async (system, bug) => {
   const folder = join(findings, system, bug)
-  const options = ['budget', 'shrink', 'jobs'].flatMap((name) => [`--${name}`, values[name]])
+  const options = ['budget', 'shrink', 'shrink-runs', 'jobs'].flatMap((name) =>
+    values[name] === undefined ? [] : [`--${name}`, values[name]],
+  )
   const document = await runSchismAsJson(
     'hunt',
     system,

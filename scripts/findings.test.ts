@@ -1,12 +1,19 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
+import { WITHOUT_ISOLATION } from '../harness/testing/queue.ts'
 import { makeClone } from './suite/clone.ts'
 
 test('the script saves the finding of a bug and the record of a correct build, and skips them the next time', async () => {
-  const clone = makeClone('bin')
-  const words = '--budget 10m --shrink 1ms --seeds 1..1 --jobs 1 raft:RA4 outbox:none'.split(' ')
+  const clone = makeClone()
+  mkdirSync(join(clone, 'bin'))
+  writeFileSync(
+    join(clone, 'bin/schism.mjs'),
+    `await import('${pathToFileURL(WITHOUT_ISOLATION)}')`,
+  )
+  const words = '--budget 10m --shrink-runs 0 --seeds 1..1 --jobs 1 raft:RA4 outbox:none'.split(' ')
   const run = () => execa('node', ['scripts/findings.mjs', ...words], { cwd: clone })
   expect((await run()).stdout).toMatch(/^raft RA4: \d+ runs.*\noutbox none: 1 runs, 0 violations/)
   const findings = join(clone, 'corpus/findings')

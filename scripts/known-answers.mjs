@@ -133,7 +133,7 @@ const checkLevels = async (folder, wanted) => {
   const [, keeps] = /keeps ([\w-]+)/.exec(wanted) ?? []
   const [, breaks] = /breaks ([\w-]+)/.exec(wanted) ?? []
   const at = async (level) => {
-    const options = ['--model', 'list-append', '--consistency', level]
+    const options = ['--model', 'list-append', '--promise', level]
     return (await runSchismAsJson('check', join(folder, 'history.jsonl'), ...options)).results[0]
   }
   const [kept, broken] = [keeps && (await at(keeps)), breaks && (await at(breaks))]

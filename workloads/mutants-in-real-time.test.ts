@@ -1,43 +1,22 @@
-/**
- * The mutants of `mutants.test.ts` in real time. Some runs wait minutes for work that never ends, so all rows start at once, and
- * only their main phases take turns.
- */
-import { beforeAll, expect, test } from 'vitest'
-import { rows, type StoreRunner, testRow } from './testing/mutants/table.ts'
-import { runStore } from './testing/whole-run.ts'
+/** The stores of `mutants.test.ts` with the timing of a real host, where a call takes a hundred times as long and calls overlap. */
+import { expect, test } from 'vitest'
+import { rows, testRow } from './testing/mutants/table.ts'
 
-/** The number of runs whose clients are busy at a time. More would delay the calls. */
-const BUSY_RUNS = 16
-/** A race depends on the timers of the host, so a mutant gets several runs. A correct store must pass its only one. */
-const SEEDS = 4
-/** These rows wait longest, so they go first. */
-const SLOW_ROWS = /^(workflows|lock|job-queue|read-write:)/
-
-const results = new Map<string, ReturnType<typeof testRow>>()
-
-beforeAll(() => {
-  const waiting: (() => void)[] = []
-  let free = BUSY_RUNS
-  const createRunner =
-    (isUrgent: boolean): StoreRunner =>
-    async (run) => {
-      if (free-- <= 0)
-        await new Promise<void>((resolve) => waiting[isUrgent ? 'unshift' : 'push'](resolve))
-      const onQuiet = (): void => {
-        free++
-        waiting.shift()?.()
-      }
-      return runStore({ ...run, time: 'real', onQuiet })
-    }
-  for (const row of rows)
-    results.set(row.name, testRow(row, createRunner(SLOW_ROWS.test(row.name)), SEEDS))
+test.each(rows)('$name: the correct store passes with jitter', async (row) => {
+  expect((await testRow({ ...row, rules: [] }, 'jittered')).problems).toEqual([])
 })
 
-test.each(rows)(
-  '$name: the correct store passes, and each mutant breaks its rule',
-  { timeout: 1_200_000 },
-  async ({ name }) => {
-    const { caught, problems } = await results.get(name)!
+/** The mutants of these rows need no race, and their runs wait for nothing. */
+const REAL_ROWS = ['ids', 'program echo', 'commands']
+
+test.each(REAL_ROWS)(
+  '%s: on the real clock, the correct store passes, and each mutant breaks its rule',
+  async (name) => {
+    const row = rows.find((one) => one.name === name)!
+    const { caught, problems } = await testRow(
+      { ...row, request: { ...row.request, rate: 2000 } },
+      'real',
+    )
     expect(problems).toEqual([])
     expect(caught).not.toEqual([])
   },

@@ -7,14 +7,14 @@ import { runRules } from '../checkers/rules/run.ts'
 import { loadCatalog } from '../harness/base/catalog.ts'
 import { listBuiltInRules } from '../scripts/rules.ts'
 import { programMutants } from './testing/mutants/programs.ts'
-import { rows, runStoreOnVirtualTime, testRow } from './testing/mutants/table.ts'
+import { rows, testRow } from './testing/mutants/table.ts'
 
 const catalog = await loadCatalog()
 const results = new Map<string, ReturnType<typeof testRow>>()
 
 /** Runs a row once, whichever test asks first. */
 const findResult = (row: (typeof rows)[number]) => {
-  if (!results.has(row.name)) results.set(row.name, testRow(row, runStoreOnVirtualTime))
+  if (!results.has(row.name)) results.set(row.name, testRow(row, 'virtual'))
   return results.get(row.name)!
 }
 

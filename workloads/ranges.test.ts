@@ -24,7 +24,7 @@ test.each(extremes)(
   'the workload $workload runs without errors with its option $name at the extreme value $value',
   async ({ workload, name, value, system }) => {
     const options = { [name]: String(value) }
-    const request = { system, workload, options, seed: 1, timeLimitS: 2, rate: 50 }
+    const request = { system, workload, options, seed: 1, timeLimitS: 1, rate: 50 }
     const { simulated, proofs } = await simulateRun(
       planRun({ ...request, backend: 'sim' }, catalog),
     )

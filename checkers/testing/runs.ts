@@ -2,10 +2,10 @@
 import fc from 'fast-check'
 
 /**
- * The seed of all random tests. `vitest.config.ts` derives it from the commit, so each commit tries new inputs and a failure
- * repeats. It is fast-check's default seed; a test with its own generator imports it.
+ * Returns the seed of the running test file. `scripts/suite/seed.ts` derives it from the code beside that file, so changed code
+ * meets new inputs, and a failure repeats. It is fast-check's default seed; a test with its own generator calls this.
  */
-export const testSeed = Number(process.env.SCHISM_SEED ?? 1)
+export const readTestSeed = (): number => fc.readConfigureGlobal().seed ?? 1
 
 /** The seed for an assertion that some inputs would fail by bad luck, such as "a twentieth of the histories are violations". */
 export const FIXED_SEED = 20261121
@@ -14,7 +14,7 @@ export const FIXED_SEED = 20261121
 export const propertyRuns = (usual: number): number => Number(process.env.SCHISM_RUNS ?? usual)
 
 /**
- * Asserts a property on fixed inputs, and then on the new inputs of this commit. In between, `expectCoverage` checks that the
+ * Asserts a property on fixed inputs, and then on the inputs of the file's seed. In between, `expectCoverage` checks that the
  * generator produces enough inputs of each kind. It sees only the fixed inputs, so it cannot fail by bad luck.
  */
 export const assertWithCoverage = <Inputs>(
@@ -24,5 +24,5 @@ export const assertWithCoverage = <Inputs>(
 ): void => {
   fc.assert(property, { numRuns, seed: FIXED_SEED })
   expectCoverage()
-  fc.assert(property, { numRuns, seed: testSeed })
+  fc.assert(property, { numRuns, seed: readTestSeed() })
 }

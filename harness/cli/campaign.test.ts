@@ -31,7 +31,7 @@ test('a campaign counts one bug as one finding, and the next session closes it w
     expect(jsonOutputSchemas.campaign!.parse(document)).toEqual(document)
     return { exitCode, stderr, ...(document.campaign as CampaignRecord) }
   }
-  const first = await play('--bug', 'RA4', '--runs', '12', '--shrink', '8s', '--jobs', '1')
+  const first = await play('--bug', 'RA4', '--runs', '12', '--shrink-runs', '40', '--jobs', '1')
   expect([first.exitCode, first.findings.length]).toEqual([1, 1])
   expect(first.findings[0]!.count).toBeGreaterThan(3)
   const second = await play('--runs', '2')

@@ -17,8 +17,8 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 const stepSummary = join(folder, 'step-summary.md')
 
-const start = (args: readonly string[], env: Record<string, string> = {}) =>
-  commandIn({ cwd: folder, env: { GITHUB_ACTIONS: '', ...env } })(...args)
+const start = (args: readonly string[], env: Record<string, string> = {}, isIsolated = false) =>
+  commandIn({ cwd: folder, env: { GITHUB_ACTIONS: '', ...env }, isIsolated })(...args)
 
 /** Writes a user-defined system that does nothing and never becomes ready. */
 const own = (name: string, code = ''): string => {
@@ -67,10 +67,9 @@ describe('a matrix with one case of each outcome', () => {
     const all = [...Object.values(runs), known, { system: 'raft', timeLimit: '24h', seeds: [99] }]
     const config = configOf('schism.config.json', { budget: '9m', retries: 1, again: 2, runs: all })
     expect(config).toBe('schism.config.json')
-    ended = await start(['ci', '--output', 'all', '--events'], {
-      GITHUB_ACTIONS: 'true',
-      GITHUB_STEP_SUMMARY: stepSummary,
-    })
+    const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: stepSummary }
+    // One case ends the process of its run.
+    ended = await start(['ci', '--output', 'all', '--events', '--jobs', '1'], env, true)
     cases = recordIn('all').cases
   })
 

@@ -4,13 +4,14 @@
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { execa } from 'execa'
 import { split as splitWords } from 'shlex'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { jsonOutputSchemas } from '../../results/archive/documents.ts'
 import { sampleRun } from '../../results/report/sample.test-helper.ts'
 import { createRunFolder, files, HistoryLog, writeRun, writeVerdict } from '../../results/store.ts'
+import { cacheFolder } from '../base/cache-folder.ts'
 import { commandIn } from '../testing/command.ts'
 import { chooseForceColor } from './colours.ts'
 import { commands, loadCommands } from './commands.ts'
@@ -26,7 +27,13 @@ const options = {
   reject: false,
   cwd: folder,
   // This socket does not exist, so that these tests never reach a container engine.
-  env: { DOCKER_HOST: 'unix:///nowhere/docker.sock', NO_COLOR: '1', HOME: folder },
+  // With an empty cache, `doctor` would compile the supervisor.
+  env: {
+    DOCKER_HOST: 'unix:///nowhere/docker.sock',
+    NO_COLOR: '1',
+    HOME: folder,
+    XDG_CACHE_HOME: dirname(cacheFolder('.')),
+  },
 } as const
 const schism = commandIn(options)
 
@@ -93,7 +100,10 @@ describe('--json prints a document that matches its schema', () => {
   })
 
   test('for a hunt that finds a violation', async () => {
-    const args = '--bug RA4 --time-limit 2 --shrink 1s --jobs 1 --keep findings'.split(' ')
+    const args =
+      '--bug RA4 -w register --nodes 3 --rate 50 --time-limit 2 --shrink-runs 3 --jobs 1 --keep findings'.split(
+        ' ',
+      )
     const { exitCode, stdout } = await schism('hunt', 'raft', ...args, '--json')
     fits('hunt', stdout)
     expect([exitCode, Object.keys(JSON.parse(stdout))]).toEqual([

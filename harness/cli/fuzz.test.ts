@@ -75,7 +75,7 @@ const commandLines = [
   'test --hosts n1=a:1,b:2 --client redis --name db --expect-latency p50=4ms --operation-timeout 1s',
   'hunt raft --budget 1m --runs 5 --bug RA3 --jobs 2',
   'replay latest --seeds 1..5 --stop-at 8s --check-timeout 5s',
-  'check a.edn --model cas-register --initial 0 --consistency causal --json',
+  'check a.edn --model cas-register --initial 0 --promise causal --json',
   'ci a.json --shard 1/3 --budget 10m --retries 1',
 ].map((line) => split(line))
 

@@ -26,7 +26,8 @@ const changed = (name: string, changes: object): string => {
 
 let document: Record<string, unknown>
 beforeAll(async () => {
-  const hunt = 'hunt raft --bug RA3 -w register -f partition --jobs 2 --keep findings --json'
+  const hunt =
+    'hunt raft --bug RA3 -w register -f partition --jobs 1 --shrink-runs 300 --keep findings --json'
   const { exitCode, stdout } = await schism(...hunt.split(' '), '--expect', 'violation:stale-read')
   expect(exitCode).toBe(0)
   document = JSON.parse(stdout)
@@ -56,10 +57,11 @@ describe('a hunt', () => {
     expect(messages).toMatch(/^[\d.]+ n\d : disk synced$/m)
   })
 
-  test('has the same coverage with two threads as with one', async () => {
+  test('has the same coverage with two processes as with one', async () => {
     const hunt = async (jobs: string) => {
       const asked = ['--seeds', '1..12', '--time-limit', '1', '--all', '--json', '--jobs', jobs]
-      return JSON.parse((await schism('hunt', 'raft', ...asked)).stdout).trials
+      const command = commandIn({ cwd: folder, isIsolated: jobs !== '1' })
+      return JSON.parse((await command('hunt', 'raft', ...asked)).stdout).trials
     }
     const [one, two] = await Promise.all([hunt('1'), hunt('2')])
     expect(one).toHaveLength(12)

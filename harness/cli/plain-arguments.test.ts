@@ -1,7 +1,7 @@
 /** The reader of plain command lines must agree with yargs on every command line that it accepts. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { FIXED_SEED, testSeed } from '../../checkers/testing/runs.ts'
+import { FIXED_SEED, readTestSeed } from '../../checkers/testing/runs.ts'
 import { type Command, listOptions } from './command.ts'
 import { loadCommands } from './commands.ts'
 import { createParser } from './parser.ts'
@@ -64,7 +64,7 @@ const linesOf = (command: Command) => {
 test('the fast parser returns the same arguments as yargs for every command line that it accepts', async () => {
   let compared = 0
   // The lines of the fixed seed alone reach the count below.
-  const lines = [FIXED_SEED, testSeed].flatMap((seed) =>
+  const lines = [FIXED_SEED, readTestSeed()].flatMap((seed) =>
     fc.sample(fc.oneof(...all.map(linesOf)), { numRuns: 600, seed }),
   )
   for (const { command, argv } of lines) {

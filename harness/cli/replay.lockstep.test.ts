@@ -2,10 +2,10 @@
 import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { release, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
 import { DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
+import { createJobRunner } from '../testing/built.ts'
 import { commandIn } from '../testing/command.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -45,7 +45,7 @@ test("CI replays a finding on virtual time, and runs entries on the configuratio
 
 test('a hunt calls its finding exact only if the replays agree', async () => {
   const hunt = async (first: string) =>
-    (await schism('hunt', ...writeScript(first), '-f', 'none', '--shrink', '1ms', '--jobs', '1'))
+    (await schism('hunt', ...writeScript(first), '-f', 'none', '--shrink-runs', '0', '--jobs', '1'))
       .stdout
   expect(await hunt('')).toMatch(/^exact: 2 of 2 replays.*\nconfirmed in real time: run 1 /m)
   // The project's folder keeps its files from one run to the next.
@@ -62,7 +62,7 @@ test('on another machine, a replay searches near a finding instead of calling it
   const distinct = `id='"\\1-\\3"'`
   const sometimes = `[ $(($(od -An -N1 -tu1 /dev/urandom) % 2)) = 0 ] || ${distinct}`
   const words = writeScript(sometimes).slice(0, -2)
-  const hunt = '-f none --seeds 1..12 --all --shrink 1ms --jobs 1 --keep near --json'.split(' ')
+  const hunt = '-f none --seeds 1..12 --all --shrink-runs 0 --jobs 1 --keep near --json'.split(' ')
   const { trials, finding } = JSON.parse((await schism('hunt', ...words, ...hunt)).stdout)
   const plan = JSON.parse(readFileSync(join(finding, 'plan.json'), 'utf8'))
   expect(plan.exactOn).toMatchObject({ kernel: release(), node: process.version })
@@ -91,8 +91,8 @@ test('a hunt says why it could not try its finding in real time', async () => {
     ...program,
     '-f',
     'none',
-    '--shrink',
-    '1ms',
+    '--shrink-runs',
+    '0',
     '--jobs',
     '1',
   )
@@ -151,9 +151,7 @@ test('a run of a search starts again by itself if its remembered beginning does 
   const words = writeScript('xargs -n1 sleep < $(dirname $0)/pauses')
   writeFileSync(join(cwd, 'pauses'), '0')
   await schism('test', ...words.with(1, join(cwd, 'ids.sh')))
-  const built = pathToFileURL(join(root, 'dist/packed/harness/executor/job-runner.js')).href
-  const { JobRunner } = (await import(built)) as typeof import('../executor/job-runner.ts')
-  const runner = new JobRunner()
+  const runner = await createJobRunner()
   onTestFinished(() => runner.close())
   const spec = JSON.parse(read('results/runs/latest/run.json'))
   const { signal } = new AbortController()
@@ -177,13 +175,10 @@ test('a branch repeats the run up to its moment, and then gives messages other d
     '--backend=lockstep',
     ...words.split(' '),
   )
-  // The checker's thread needs the built code.
-  const built = pathToFileURL(join(root, 'dist/packed/harness/executor/job-runner.js')).href
-  const { JobRunner } = (await import(built)) as typeof import('../executor/job-runner.ts')
   const spec = JSON.parse(read('results/runs/latest/run.json'))
   const job = { spec, keep: 'always', branch: { atNs: 6e8, seed: 2 } } as const
   const context = { store: join(cwd, 'branches'), limits: DEFAULT_CHECK_LIMITS }
-  await new JobRunner().run(job, { ...context, signal: new AbortController().signal })
+  await (await createJobRunner()).run(job, { ...context, signal: new AbortController().signal })
   const [whole, branched] = ['results/runs', 'branches'].map((store) =>
     read(`${store}/latest/logs/messages.log`).split('\n'),
   )

@@ -52,7 +52,7 @@ write(
 write('compose.yml', 'services: {a: {image: a, environment: {REDIS_PASSWORD: $ANY_NAME}}}')
 
 const run = async (env: Record<string, string>, ...args: readonly string[]) => {
-  const { exitCode, stdout, stderr } = await commandIn({ cwd, env })(...args)
+  const { exitCode, stdout, stderr } = await commandIn({ cwd, env, isIsolated: true })(...args)
   const output = stdout + stderr
   expect(output).not.toContain(SECRET)
   expect(output).not.toContain('\u001b')
@@ -100,7 +100,7 @@ test('ci writes no secret to its files, whether the secret comes from a variable
 test('a hunt, its child processes and its finding show no secret, and neither does serve', async () => {
   const words =
     `hunt ./store.mjs --backend sim -o mode=lose-writes -o password=${SECRET} --faults none --time-limit 1 ` +
-    `--rate 20 --shrink 1s --jobs 1 --keep results/findings`
+    `--rate 20 --shrink-runs 3 --jobs 1 --keep results/findings`
   const { exitCode, stdout, stderr } = await startSchism(words.split(' '), { cwd }).child
   expect(exitCode, stderr).toBe(1)
   expect(stderr).toContain('\\u001b[2J connecting with ***')

@@ -84,8 +84,8 @@ test('the report of a crash names the node and the exception', async () => {
     /^VIOLATION \S+ crashed: n0 ended with exit code 1 at .* TypeError: the log has a hole/,
   )
   expect(stdout).not.toContain('answered none')
-  // `--consistency` replaces only the workload's checkers, so the crash is still reported.
-  expect((await schism('check', latest, '--consistency', 'linearizable')).exitCode).toBe(1)
+  // `--promise` replaces only the workload's checkers, so the crash is still reported.
+  expect((await schism('check', latest, '--promise', 'linearizable')).exitCode).toBe(1)
 })
 
 test('a valid run is rechecked as unknown if its history has lost its last event', async () => {

@@ -55,7 +55,7 @@ const run = async (program: string, words: string) => {
     'test',
     '--bin',
     program,
-    ...`--time-limit 1 --rate 500 --seed 1 --quiet ${words}`.split(' '),
+    ...`--time-limit 1 --rate 200 --seed 1 --quiet ${words}`.split(' '),
   )
   return `${exitCode} ${stdout}${stderr}`.replaceAll(/\s+/g, ' ')
 }
@@ -209,7 +209,7 @@ test.each(['', realTime])(
 
 test('a hunt in real time prints a command that repeats its violation', async () => {
   const words =
-    `hunt -w unique-ids --nodes 2 --time-limit 1 -f none --shrink 1ms${realTime} --program`.split(
+    `hunt -w unique-ids --nodes 2 --time-limit 1 -f none --shrink-runs 0${realTime} --program`.split(
       ' ',
     )
   const { stdout } = await schism(...words, writeNode())
@@ -295,11 +295,10 @@ test.for([
   { tool: 'porcupine', count: 3 },
 ])('every code block in the guide for users of $tool works', async ({ tool, count }) => {
   const folder = join(cwd, `coming-from-${tool}`)
-  mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
-  symlinkSync(bin, join(folder, 'node_modules/.bin/schism'))
+  mkdirSync(folder)
   const steps = readGuide(`guides/coming-from-${tool}.md`).flatMap((section) => section.steps)
   expect(steps).toHaveLength(count)
-  for (const step of steps) await runGuideStep(step, folder)
+  for (const step of steps) await runGuideStep({ ...step, place: 'this process' }, folder)
 })
 
 test('final reads find a transaction that a restart has lost', async () => {

@@ -82,7 +82,32 @@ const THREADS = 4
 const RUN_MS = 700
 /** Transactional workloads run for less time: their anomalies are frequent, and minimizing them is slow. */
 const TRANSACTIONS_MS = 70
-const MAX_SEEDS = 200
+/** The seeds with which a weaker store shows its anomaly, where seed 1 does not. After a change to a workload, try others. */
+const SEEDS: Readonly<Record<string, number>> = {
+  'files: exactly-once against at-least-once': 2,
+  'files: at-least-once against nothing': 2,
+  'read-write: linearizable against read-after-write': 84,
+  'read-write: ordered-sequential against sequential': 83,
+  'read-write: sequential against causal': 2,
+  'read-write: consistent-prefix against eventual': 2,
+  'register: linearizable against read-after-write': 2,
+  'register: ordered-sequential against sequential': 2,
+  'register: sequential against causal': 2,
+  'register: consistent-prefix against eventual': 2,
+  'rw-register: strict-serializable against strong-snapshot-isolation': 4,
+  'rw-register: strong-session-serializable against strong-session-snapshot-isolation': 3,
+  'rw-register: serializable against snapshot-isolation': 4,
+  'rw-register: strong-session-snapshot-isolation against causal': 2,
+  'rw-register: read-committed against read-uncommitted': 2,
+  'sessions: linearizable against read-after-write': 8,
+  'sessions: ordered-sequential against sequential': 3,
+  'sessions: sequential against causal': 2,
+  'set: linearizable against read-after-write': 8,
+  'program lin-kv: linearizable against read-after-write': 2,
+  'program lin-kv: ordered-sequential against sequential': 2,
+  'program lin-kv: sequential against causal': 2,
+  'program lin-kv: consistent-prefix against eventual': 2,
+}
 
 const planAt = (workload: Workload, claimed: string, seed: number) =>
   workload.plan({
@@ -239,11 +264,9 @@ describe.each([...workloads.keys()].filter(findStores))('the %s workload', (name
   test.each(pairs)(
     'checked at %s, finds a violation in a store that only provides %s',
     async (level, kept) => {
-      for (let seed = 1; seed <= MAX_SEEDS; seed++) {
-        const history = await recordHistory(workload, level, stores[kept]!, seed)
-        if (isViolation(runCheckers(workload, level, history))) return
-      }
-      expect.fail(`no violation with ${MAX_SEEDS} seeds`)
+      const seed = SEEDS[`${name}: ${level} against ${kept}`] ?? 1
+      const history = await recordHistory(workload, level, stores[kept]!, seed)
+      expect(isViolation(runCheckers(workload, level, history))).toBe(true)
     },
   )
 })

@@ -8,7 +8,14 @@ import {
 import { Scheduler } from '../../harness/backends/shared/simulated/scheduler.ts'
 import type { Catalog } from '../../harness/base/catalog.ts'
 import { type Clock, milliseconds, realClock, sleep } from '../../harness/base/clock.ts'
-import type { ConsistencyModel, OpenClient, System, Workload } from '../../harness/index.ts'
+import {
+  type ConsistencyModel,
+  type OpenClient,
+  type Random,
+  random,
+  type System,
+  type Workload,
+} from '../../harness/index.ts'
 import { DEFAULT_CHECK_LIMITS, startLimits } from '../../harness/judge/limits.ts'
 import { planWorkload } from '../../harness/judge/plan-workload.ts'
 import { judgeHistory, withReasons } from '../../harness/judge/record.ts'
@@ -20,7 +27,8 @@ import type { Reason } from '../../results/outcome.ts'
 import type { VerdictRecord } from '../../results/run.ts'
 import type { CallHandler, World } from './mutants/store.ts'
 
-export type TimeMode = 'virtual' | 'real'
+/** `jittered` is virtual time on which each step takes as long as on a busy host, by a seeded chance. */
+export type TimeMode = 'virtual' | 'jittered' | 'real'
 
 export interface StoreRun {
   readonly catalog: Catalog
@@ -30,7 +38,7 @@ export interface StoreRun {
   readonly open: (world: World) => CallHandler<never>
   /** Whatever is not here has its default. */
   readonly request?: Partial<RunRequest>
-  /** Called when the main phase is over. From then on, the run mostly waits. */
+  /** Called when the main phase is over. */
   readonly onQuiet?: () => void
 }
 
@@ -39,10 +47,15 @@ const STEP_MS = 0.05
 
 const members = ['n1', 'n2', 'n3'].map((name) => ({ name, role: 'server', serves: true }))
 
-const createSystem = ({ workload, promise, open }: StoreRun, clock: Clock): System => {
+/** Most timers of a real host are a little late, and a few by the time slice of another process. */
+const drawDelayMs = (chance: Random): number => chance.float() * (chance.int(1, 20) === 1 ? 20 : 1)
+
+const createSystem = ({ workload, promise, open, time }: StoreRun, clock: Clock): System => {
+  const chance = random(1).fork('jitter')
   const world: World = {
     now: () => clock.now() / 1e6,
-    sleep: (ms = STEP_MS) => sleep(clock, milliseconds(ms)),
+    sleep: (ms = STEP_MS) =>
+      sleep(clock, milliseconds(ms + (time === 'jittered' ? drawDelayMs(chance) : 0))),
   }
   const serve = open(world)
   let processes = 0

@@ -4,7 +4,7 @@ import { unlimited } from '../../core/checker.ts'
 import type { History } from '../../core/history/history.ts'
 import queue from '../../models/queue.ts'
 import { parseHistoryLines } from '../../testing/histories.ts'
-import { propertyRuns, testSeed } from '../../testing/runs.ts'
+import { propertyRuns, readTestSeed } from '../../testing/runs.ts'
 import { generateStoreHistory, type StoreKind } from '../../testing/stores.ts'
 import { uniqueWriteHistories } from '../../testing/unique.ts'
 import { weakHistories } from '../../testing/weak-histories.ts'
@@ -131,7 +131,7 @@ describe('a simulated store of kind', () => {
     '%s always satisfies %s and every weaker level',
     (kind, promised) => {
       for (const size of sizes)
-        for (let seed = testSeed; seed < testSeed + (runs.numRuns >> 5); seed++) {
+        for (let seed = readTestSeed(); seed < readTestSeed() + (runs.numRuns >> 5); seed++) {
           const history = generateStoreHistory(kind as StoreKind, seed, size)
           for (const level of levels.filter(({ name }) => promised.includes(name)))
             for (const kept of [level, ...listWeakerLevels(level)])

@@ -1,7 +1,7 @@
 /** The crash states that the faults list for a recorded run, tried one by one on a small store. */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
 import crashAtCall from '../../../nemesis/crash-at-call.ts'
 import errorAtCall from '../../../nemesis/error-at-call.ts'
@@ -10,18 +10,15 @@ import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { withTempFolder } from '../../base/temp-folder.ts'
 import type { Job } from '../../executor/executor.ts'
 import { DEFAULT_CHECK_LIMITS } from '../../judge/limits.ts'
+import { createJobRunner } from '../../testing/built.ts'
+import { locatePython } from '../../testing/toolchains.ts'
 
-// The checker's thread needs the built code.
-const built = join(import.meta.dirname, '../../../dist/packed/harness/executor/job-runner.js')
-const { JobRunner } = (await import(
-  pathToFileURL(built).href
-)) as typeof import('../../executor/job-runner.ts')
-const runner = new JobRunner()
+const runner = await createJobRunner()
 afterAll(() => runner.close())
 
 /** A mode is the argument of paged-kv.py, or another script with its argument. */
 const toProgram = (mode: string): string =>
-  `python3 -S '${import.meta.dirname}'/testing/${mode.includes('.py') ? mode : `paged-kv.py ${mode}`}`
+  `${locatePython()} -S '${import.meta.dirname}'/testing/${mode.includes('.py') ? mode : `paged-kv.py ${mode}`}`
 const topology = { members: [{ name: 'n0', role: 'node', serves: true }], hasPrimaries: false }
 const UNTIL_S = 3
 const calls = [

@@ -1,13 +1,15 @@
 /** The supervisor's faults from the command line, on a program that keeps its data in a log. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { commandIn } from '../../testing/command.ts'
+import { locatePython } from '../../testing/toolchains.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-faults-'))
 afterAll(() => rmSync(cwd, { recursive: true }))
-const program = `python3 '${join(import.meta.dirname, 'testing/durable-kv.py')}'`
+const program = `${locatePython()} '${join(import.meta.dirname, 'testing/durable-kv.py')}'`
 
 const run = async (mode: 'correct' | 'broken', words: string) => {
   const { exitCode, stdout, stderr } = await commandIn({ cwd })(

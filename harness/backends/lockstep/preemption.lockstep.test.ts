@@ -35,7 +35,7 @@ const schism = async (command: string, program: string, words: string) => {
 }
 
 const hunt = (program: string, runs: number) =>
-  schism('hunt', program, `--nodes 2 --time-limit 3 --jobs 1 --runs ${runs} --shrink 10m`)
+  schism('hunt', program, `--nodes 2 --time-limit 3 --jobs 1 --runs ${runs} --shrink-runs 1000`)
 
 const readEpisode = (folder: string) =>
   JSON.parse(readFileSync(join(folder, 'executed.json'), 'utf8')).executed[0]

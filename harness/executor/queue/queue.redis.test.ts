@@ -17,7 +17,13 @@ import { execa } from 'execa'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import type { CiRecord } from '../../../results/ci/record.ts'
 import { commandIn } from '../../testing/command.ts'
-import { queueEnv, startQueue, startSchism, type TestQueue } from '../../testing/queue.ts'
+import {
+  queueEnv,
+  startQueue,
+  startSchism,
+  type TestQueue,
+  WITHOUT_ISOLATION,
+} from '../../testing/queue.ts'
 import { findFreePort } from './redis.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -27,6 +33,8 @@ const makeFolder = (name: string): string => {
   return join(cwd, name)
 }
 const here = { cwd, env: { TMPDIR: makeFolder('tmp') } }
+/** For workers whose runs need not be killed. */
+const cheap = { ...here, bin: WITHOUT_ISOLATION }
 const SIM = ['--backend', 'sim', '--jobs', '1', '--allow-code']
 let queue: TestQueue
 beforeAll(async () => {
@@ -38,12 +46,13 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true })
 })
 const schism = commandIn({ cwd, env: queueEnv })
-const HUNT = ['hunt', 'outbox', '--time-limit', '2', '--json']
+const HUNT = ['hunt', 'outbox', '--time-limit', '1', '--rate', '20', '--json']
 
 test('each run counts once, although a worker is killed and Redis loses everything', async () => {
-  const [doomed] = await Promise.all(
-    ['a', 'b'].map((name) => queue.startWorker(name, here, ...SIM)),
-  )
+  const [doomed] = await Promise.all([
+    queue.startWorker('a', here, ...SIM),
+    queue.startWorker('b', cheap, ...SIM),
+  ])
   const hunt = startSchism([...HUNT, '--seeds', '1..30', '--queue', queue.address], here)
   const countDone = async () => (await queue.ask('keys', 'schism:*-sim:run-*')).split('\n').length
   await expect.poll(countDone, { timeout: 120_000 }).toBeGreaterThan(5)
@@ -134,7 +143,7 @@ test('workers with a different build, a different file or a full disk are report
     await ci.awaitText(
       /waiting for a worker that can run simulations: npx schism worker --queue redis:/,
     )
-    const good = await queue.startWorker('good', here, ...SIM, '--once')
+    const good = await queue.startWorker('good', cheap, ...SIM, '--once')
     expect((await ci.child).exitCode).toBe(0)
     expect(ci.printed().match(/takes no runs/g)).toHaveLength(hasDisk ? 3 : 2)
     expect((await good.child).stdout).toBe('worker good executed 1 run')
@@ -145,14 +154,17 @@ test('workers with a different build, a different file or a full disk are report
 })
 
 test('a run that times out is an error, and the next run still executes', async () => {
-  const run = { system: 'raft', workload: 'register', backend: 'sim' }
+  // Unlike a simulation, a run in real time waits for its deadline without computing.
+  cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
+  const system = { program: 'node node.mjs', workload: 'echo' }
+  const run = { system, backend: 'programs', nodes: 1, rate: 5 }
   const runs = [
     { ...run, timeLimit: '24h' },
     { ...run, timeLimit: 1 },
   ]
   // Disable retries, because each would wait for the same timeout again.
   writeFileSync(join(cwd, 'ci.json'), JSON.stringify({ runs, retries: 0 }))
-  await queue.startWorker('w', here, ...SIM, '--run-timeout', '15s')
+  await queue.startWorker('w', here, ...SIM.with(1, 'programs'), '--run-timeout', '15s')
   const { exitCode, stdout } = await schism('ci', 'ci.json', '--json', '--queue', queue.address)
   expect((JSON.parse(stdout) as CiRecord).cases).toMatchObject([
     { result: 'error', says: 'worker w: the run did not end within 15.0 s' },
@@ -167,8 +179,8 @@ test('a worker on which every run fails is excluded, and its runs are retried el
     writeFileSync(join(folder, 'start.mjs'), 'await import("./node.mjs")')
   cpSync(join(root, 'examples/program/node.mjs'), join(cwd, 'node.mjs'))
   const programs = ['--backend', 'programs', '--allow-code']
-  await queue.startWorker('broken', { ...here, cwd: broken }, ...programs)
-  await queue.startWorker('good', here, ...programs)
+  await queue.startWorker('broken', { ...cheap, cwd: broken }, ...programs)
+  await queue.startWorker('good', cheap, ...programs)
   const system = ['--program', 'node start.mjs', '-w', 'echo', '--nodes', '1', '--faults', 'none']
   // In real time, the good worker is busy long enough for the broken one to fail three times.
   system.push('--backend', 'programs')

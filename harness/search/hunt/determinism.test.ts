@@ -1,21 +1,35 @@
-/** The same seed and the same code give the same run, byte for byte, in any process. */
+/** One process executes thousands of simulations. So a run must leave nothing behind: neither state nor memory. */
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import { loadCatalog } from '../../base/catalog.ts'
 
 const simulated = [...(await loadCatalog()).systems].flatMap(([name, { program }]) =>
   program === undefined ? [] : [name],
 )
 
-const computeDigests = async (systems: readonly string[]): Promise<Record<string, string>> => {
-  const script = join(import.meta.dirname, '../../testing/digests.mjs')
-  return JSON.parse((await execa('node', [script, ...systems])).stdout)
+interface Simulations {
+  readonly digests: Readonly<Record<string, string>>
+  readonly kept: readonly string[]
 }
+
+const simulate = async (systems: readonly string[]): Promise<Simulations> => {
+  const script = join(import.meta.dirname, '../../testing/digests.mjs')
+  return JSON.parse((await execa('node', ['--expose-gc', script, ...systems])).stdout)
+}
+
+let first: Simulations
+beforeAll(async () => {
+  first = await simulate(simulated)
+})
 
 // The reverse order exposes state that leaks between runs.
 test('every simulated system gives the same run in another process, with the runs in reverse order', async () => {
-  const digests = await computeDigests(simulated)
-  expect(new Set(Object.values(digests)).size).toBe(simulated.length)
-  expect(await computeDigests(simulated.toReversed())).toEqual(digests)
+  expect(new Set(Object.values(first.digests)).size).toBe(simulated.length)
+  expect((await simulate(simulated.toReversed())).digests).toEqual(first.digests)
+})
+
+test('no part of a run stays in memory', () => {
+  // V8's caches may still point to the objects that the code saw last.
+  expect(first.kept.filter((part) => !part.startsWith(`${simulated.at(-1)}:`))).toEqual([])
 })

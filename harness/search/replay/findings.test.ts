@@ -16,7 +16,7 @@ import { findingToRequest, readFinding } from '../../run/request.ts'
 import { runInMemory } from '../../run/simulate.ts'
 import { hasSeededBug } from '../minimize/finding.ts'
 
-/** How many seeds to try for each plan, starting with its own. */
+/** A bug that was fixed must show with none of this many seeds, starting with the plan's own. */
 const SEEDS = 48
 
 const root = join(import.meta.dirname, '../../../corpus/findings')
@@ -63,12 +63,8 @@ describe.each(folders.map((folder) => folder.slice(root.length + 1)))('%s', (nam
   if (hasSeededBug(plan))
     test('the plan reproduces exactly the recorded anomaly types', async () => {
       const { anomaly, others = [] } = plan.violates
-      const expected = [anomaly, ...others].toSorted().join()
-      for (let nth = 0; nth < SEEDS; nth++) {
-        const types = new Set((await judge(nth)).anomalies.map(({ type }) => type))
-        if ([...types].toSorted().join() === expected) return
-      }
-      expect.fail(`no ${expected} with ${SEEDS} seeds`)
+      const types = (await judge(0)).anomalies.map(({ type }) => type)
+      expect(new Set(types)).toEqual(new Set([anomaly, ...others]))
     })
 
   test('the correct build is valid', async () => {

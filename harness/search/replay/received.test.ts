@@ -42,7 +42,7 @@ const makeProject = () => {
     at,
     read,
     write,
-    schism: (line: string) => commandIn({ cwd })(...split(line)),
+    schism: (line: string) => commandIn({ cwd, isIsolated: true })(...split(line)),
     receive: (from: string, to = 'got') =>
       cpSync(from, at(to), { recursive: true, dereference: true }),
     edit: (path: string, fields: object) => write(path, { ...JSON.parse(read(path)), ...fields }),
@@ -178,7 +178,7 @@ describe('code named in an untrusted run or finding', () => {
     edit('got/run.json', { userSystem: './evil.mjs' })
     const executed = { version: 1, run: 'a', system: 'raft', seed: 1, timeLimitS: 1, executed: [] }
     write('got/executed.json', executed)
-    const { exitCode } = await schism('shrink got --shrink 1s --jobs 1')
+    const { exitCode } = await schism('shrink got --shrink-runs 3 --jobs 1')
     expect([exitCode, hasRun()]).toEqual([1, false])
   })
 })

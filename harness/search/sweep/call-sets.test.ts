@@ -109,7 +109,17 @@ const workloads = new Map(
 test.each([...workloads])(
   'the small runs of %s raise no false alarm for %s',
   async (workload, system) => {
-    const hunt = { system, workload, backend: 'sim', timeLimitS: 3, rate: 40, options: {} } as const
+    // Idle nodes only send heartbeats, so the smallest cluster will do.
+    const nodes = catalog.systems.get(system)!.sizes.allowed.find((size) => size > 1) ?? 1
+    const hunt = {
+      system,
+      workload,
+      nodes,
+      backend: 'sim',
+      timeLimitS: 3,
+      rate: 40,
+      options: {},
+    } as const
     const sample = planRun(
       { ...drawRun(hunt, 1, catalog), timeLimitS: 3, schedule: { episodes: [] } },
       catalog,

@@ -1,4 +1,5 @@
 /** Checks what generated SQL sends to a server that only records statements. `generated.acceptance.test.ts` uses real ones. */
+import { setMaxListeners } from 'node:events'
 import { describe, expect, test } from 'vitest'
 import {
   type ClientContext,
@@ -15,6 +16,8 @@ import { createCell, createChange, parseCell, parseSingle } from './cells.ts'
 import { createSetUp, restrictGrammar } from './setup.ts'
 
 const { signal } = new AbortController()
+// The clients of all seeds listen to it at once.
+setMaxListeners(0, signal)
 const seeds = Array.from({ length: 30 }, (_, seed) => seed)
 const dialect = { ...postgres, isWritable: async () => true }
 

@@ -36,7 +36,9 @@ export const logs: Store<LogCall> = (_, bug) => {
   }
   const poll = (positions: Map<number, number>) => {
     const found = [...positions].map(([partition, from]) => {
-      const entries = [...logOf(partition).entries()].slice(from, from + MESSAGES_PER_POLL)
+      const entries = logOf(partition)
+        .slice(from, from + MESSAGES_PER_POLL)
+        .map((message, nth) => [from + nth, message] as const)
       const error =
         entries.length === 0 ? 0 : ({ 'poll-skip': 1, 'nonmonotonic-poll': -1 }[bug!] ?? 0)
       const isLast = Number(entries.at(-1)?.[1]) < 0

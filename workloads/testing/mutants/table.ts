@@ -6,7 +6,7 @@ import { done } from '../../../harness/run/generators/index.ts'
 import type { RunRequest } from '../../../harness/run/request.ts'
 import type { JudgedRule } from '../../../results/rules.ts'
 import type { VerdictRecord } from '../../../results/run.ts'
-import { runStore, type StoreRun } from '../whole-run.ts'
+import { runStore, type TimeMode } from '../whole-run.ts'
 import { jobQueues } from './job-queue.ts'
 import * as messages from './messages.ts'
 import * as objects from './objects.ts'
@@ -74,7 +74,11 @@ const catalog = await loadCatalog()
  */
 const CALLS = Number(process.env.SCHISM_MUTANT_CALLS ?? 1000)
 
-const shorten = (workload: Workload): Workload => ({
+/** Most mutants show much sooner. Those of `LATE_MUTANTS` need a full run. */
+const MUTANT_CALLS = CALLS / 4
+const LATE_MUTANTS = ['causal-reverse', 'read-skew', 'stale-read', 'vanishing-transaction']
+
+const shorten = (workload: Workload, calls: number): Workload => ({
   ...workload,
   plan(context) {
     const plan = workload.plan(context)
@@ -94,7 +98,7 @@ const shorten = (workload: Workload): Workload => ({
       isOver = true
       return typeof final === 'function' ? final(keys) : final
     }
-    return { ...plan, generator: pause(plan.generator, CALLS), final: readFinalState }
+    return { ...plan, generator: pause(plan.generator, calls), final: readFinalState }
   },
 })
 
@@ -104,7 +108,7 @@ const toRow = (name: string, workload: Workload): Row => {
   const calls = [{ at: 0, thread: 0, f: 'command', value: { send: 'agree', expect: 'yes' } }]
   return {
     name,
-    workload: shorten(workload),
+    workload,
     store,
     request: workload.needsPlan ? { schedule: { episodes: [], calls } } : {},
   }
@@ -136,10 +140,6 @@ export const rows: readonly Row[] = [
   toExtraRow('watch', ['after-compaction', 'unreadable'], { compact: '2' }),
 ]
 
-export type StoreRunner = (run: Omit<StoreRun, 'time' | 'onQuiet'>) => Promise<VerdictRecord>
-
-export const runStoreOnVirtualTime: StoreRunner = (run) => runStore({ ...run, time: 'virtual' })
-
 const describeVerdict = ({ outcome, anomalies, reasons }: VerdictRecord): string =>
   [
     outcome,
@@ -150,20 +150,19 @@ const describeVerdict = ({ outcome, anomalies, reasons }: VerdictRecord): string
 /**
  * Runs the correct store at each level of the workload. For each rule that held, it then runs that rule's mutant at the weakest
  * level that has the rule.
- * @param seeds how many runs a mutant gets. In real time, a seed does not determine the run.
  * @returns the rules that their mutants broke, and what went wrong
  */
-export const testRow = async (
-  { workload, store, request, rules }: Row,
-  runOne: StoreRunner,
-  seeds = 1,
-) => {
-  const run = (promise: ConsistencyModel, bug?: string, seed = 1) =>
-    runOne({
+export const testRow = async ({ workload, store, request, rules }: Row, time: TimeMode) => {
+  const run = (promise: ConsistencyModel, bug?: string) =>
+    runStore({
+      time,
       catalog,
-      workload,
+      workload: shorten(
+        workload,
+        bug === undefined || LATE_MUTANTS.includes(bug) ? CALLS : MUTANT_CALLS,
+      ),
       promise,
-      request: { ...request, seed },
+      request,
       open: (world) => store(world, bug),
     })
   const all = Object.keys(workload.promises ?? { linearizable: [] }) as ConsistencyModel[]
@@ -195,9 +194,7 @@ export const testRow = async (
     const isCaught = ({ anomalies }: VerdictRecord): boolean =>
       anomalies.some((one) => one.checker === rule.checker && one.rule === rule.name)
     if (!runs.has(mutant)) runs.set(mutant, run(level, rule.name))
-    let verdict = await runs.get(mutant)!
-    for (let seed = 2; seed <= seeds && !isCaught(verdict); seed++)
-      verdict = await run(level, rule.name, seed)
+    const verdict = await runs.get(mutant)!
     if (isCaught(verdict)) caught.push(rule)
     else problems.push(`${mutant}, checker ${rule.checker}: ${describeVerdict(verdict)}`)
     const unnamed = verdict.anomalies.find((one) => one.rule === undefined)

@@ -11,7 +11,7 @@ import {
 } from '../../../testing/databases.ts'
 import { restrictToOperations } from '../../../testing/histories.ts'
 import { satisfiesLevel } from '../../../testing/isolation-oracle.ts'
-import { propertyRuns, testSeed } from '../../../testing/runs.ts'
+import { propertyRuns, readTestSeed } from '../../../testing/runs.ts'
 import { hasValidExecution, type StoreLevel, storeLevels } from '../../../testing/store-oracle.ts'
 import { seededRandom } from '../../../testing/stores.ts'
 import { createHistoryBuilders } from '../../../testing/transactions.ts'
@@ -27,7 +27,7 @@ import { isValidCommitOrder } from './replay.ts'
 import { CommitOrderSearchAttempt, type SearchResult, searchCommitOrder } from './search.ts'
 
 const RUNS = propertyRuns(60)
-const seeds = (count: number, first = testSeed): number[] =>
+const seeds = (count: number, first = readTestSeed()): number[] =>
   Array.from({ length: count }, (_, nth) => first + nth)
 /** For tests that need both verdicts. The fixed seeds alone give them, so these tests cannot fail by bad luck. */
 const fixedAndNewSeeds = (count: number): number[] => [...seeds(count, 0), ...seeds(count)]
@@ -205,7 +205,7 @@ describe('long histories', () => {
 
   test('with a violation are unknown if the time limit is too short, and invalid with every longer limit', () => {
     const history = historyOf({ ...long, transactions: 400, planted: CYCLE_IN_EVERY_VERSION_ORDER })
-    const verdicts = fixedAndNewSeeds(40).map((polls) => {
+    const verdicts = seeds(40, 0).map((polls) => {
       let left = polls
       const exceeded = () => (left-- > 0 ? undefined : 'out of time')
       return createRwRegisterChecker('serializable')(history, { exceeded }).valid

@@ -1,9 +1,11 @@
 /** The capture of a program's disk. `harness/library/test/guides.lockstep.docker.test.ts` covers that of packets. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { withTempFolder } from '../../../base/temp-folder.ts'
 import { commandIn } from '../../../testing/command.ts'
+import { locatePython } from '../../../testing/toolchains.ts'
 
 const STORE = join(import.meta.dirname, '../../../search/hunt/testing/compacting-kv.py')
 
@@ -13,7 +15,7 @@ test('the message log has each write, sync and rename of a program, between its 
     const result = await commandIn({ cwd })(
       'test',
       '--program',
-      `python3 -S '${STORE}'`,
+      `${locatePython()} -S '${STORE}'`,
       ...words.split(' '),
     )
     expect(result).toMatchObject({ exitCode: 0 })
