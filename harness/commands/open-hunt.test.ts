@@ -5,12 +5,13 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { lockstepBackend } from '../backends/lockstep/backend.ts'
 import { createGuidedChooser, withSweep } from '../search/hunt/choosers.ts'
+import { fewerNodes } from '../search/minimize/reductions.ts'
 import { loadSystem } from '../targets/resolve.ts'
 import { specifyHunt } from './open-hunt.ts'
 
 const file = join(mkdtempSync(join(tmpdir(), 'schism-replicas-')), 'compose.yaml')
 
-/** Returns the sizes of the first runs of a hunt, and its advice. */
+/** Returns the sizes of the first runs of a hunt and of their minimization, and its advice. */
 const planHunt = async (replicas: number, given: { readonly nodes?: number } = {}) => {
   const api = { image: 'a', ports: ['8080'], deploy: { replicas } }
   writeFileSync(file, JSON.stringify({ services: { api } }))
@@ -23,7 +24,9 @@ const planHunt = async (replicas: number, given: { readonly nodes?: number } = {
   const [state, { catalog }] = [{ nextSeed: 1 }, found]
   const guided = createGuidedChooser(hunt, state, catalog)
   const chooser = withSweep(guided, { hunt, catalog, budgetMs: 60_000 }, state)
-  const sizes = new Set(Array.from({ length: 30 }, () => chooser.next().nodes))
+  const runs = Array.from({ length: 30 }, () => chooser.next())
+  const smaller = runs.flatMap((run) => fewerNodes(run, found.system))
+  const sizes = new Set([...runs, ...smaller].map(({ nodes }) => nodes))
   return { sizes: [...sizes], advice: found.suggestReplicas!(hunt.nodes!) }
 }
 

@@ -69,7 +69,12 @@ export interface System<O extends Options = Options> {
   /** How to change the version of a running cluster. Enables `upgrade` and `downgrade`. */
   readonly upgrades?: Upgrades
   /** Cluster sizes for `--nodes`. */
-  readonly sizes: { readonly default: number; readonly allowed: readonly number[] }
+  readonly sizes: {
+    readonly default: number
+    readonly allowed: readonly number[]
+    /** The size belongs to the user's deployment, so minimizing keeps it. */
+    readonly isDeclared?: boolean
+  }
   readonly options: O
   /** The cluster's members for `--nodes n`. */
   members(nodes: number): readonly Member[]

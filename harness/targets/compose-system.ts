@@ -181,6 +181,7 @@ class Composed {
       image,
       version: 'reference' in image ? (/:([^:/]+)$/.exec(image.reference)?.[1] ?? 'latest') : 'own',
       sizes: {
+        isDeclared: true,
         default: size,
         allowed:
           tested.length === 1 && !file.manifests

@@ -217,10 +217,10 @@ export const fewerClients = (run: RunRecord): readonly RunRecord[] => {
 export const withDefaultPlacement = (run: RunRecord): readonly RunRecord[] =>
   run.placement === 'spread' ? [] : [{ ...run, placement: 'spread' }]
 
-/** Variants with fewer nodes, smallest first. */
+/** Variants with fewer nodes, smallest first. A declared number of replicas stays. */
 export const fewerNodes = (run: RunRecord, system: System): readonly RunRecord[] =>
   system.sizes.allowed
-    .filter((nodes) => nodes > 1 && nodes < run.nodes)
+    .filter((nodes) => nodes > 1 && nodes < run.nodes && !system.sizes.isDeclared)
     .map((nodes) => ({
       ...run,
       nodes,
