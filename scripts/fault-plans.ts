@@ -6,6 +6,7 @@ import { z } from 'zod'
 import type { Catalog } from '../harness/base/catalog.ts'
 import { targets } from '../harness/run/schedule/targets.ts'
 import { linksSchema } from '../nemesis/shared/links.ts'
+import { FAULT_ALIASES } from '../results/run-parameters.ts'
 
 type Schema = z.core.JSONSchema.JSONSchema
 
@@ -57,6 +58,10 @@ export const generatePlanTypes = ({ faults }: Catalog): string =>
     ...[...faults].flatMap(([name, { summary, schema }]) => [
       `  /** ${summary[0]!.toUpperCase()}${summary.slice(1)}. */`,
       formatField(name.includes('-') ? quote(name) : name, toJson(schema), '  '),
+    ]),
+    ...[...FAULT_ALIASES].flatMap(([alias, name]) => [
+      `  /** Another name for \`${name}\`. */`,
+      `  readonly ${quote(alias)}: FaultPlans[${quote(name)}]`,
     ]),
     '}',
     '',

@@ -329,4 +329,8 @@ export interface FaultPlans {
     readonly targets: Targets
     readonly force?: true
   }
+  /** Another name for `clock-jump`. */
+  readonly 'clock-skew': FaultPlans['clock-jump']
+  /** Another name for `partition`. */
+  readonly 'network-partition': FaultPlans['partition']
 }

@@ -1,6 +1,7 @@
 /** Injects and heals faults on request from the user's code, with the same `EpisodeRunner` that runs scheduled faults. */
 
 import type { Json } from '../../../checkers/shared/fault-events.ts'
+import { resolveFaultAlias } from '../../../results/run-parameters.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { PlannedFault } from '../../backends/docker/attached-limits.ts'
 import { realClock } from '../../base/clock.ts'
@@ -43,8 +44,9 @@ export class ManualFaults {
     })
   }
 
-  async inject(text: string, given: Json): Promise<InjectionResult> {
+  async inject(asked: string, given: Json): Promise<InjectionResult> {
     const { cluster, active } = this
+    const text = resolveFaultAlias(asked)
     const name = toFaultName(text)
     const fault = applyShortForm(text, cluster.faults, cluster.topology)
     if (isShortForm(text) && given != null)
