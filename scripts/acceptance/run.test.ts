@@ -164,19 +164,24 @@ test('the digest of the engine follows all code and dependencies, but no prose, 
     'harness/backends/lockstep/supervisor/scheduler.c',
     'harness/search/hunt/search.ts',
     'downloads.lock.json',
+    'tsconfig.json',
+    'tsconfig.build.json',
     ...'bin checkers nemesis npm-locks results scripts systems workloads'
       .split(' ')
       .map((name) => `${name}/a.ts`),
   ]
-  const lock = (own: string, zod: string) =>
-    write('package-lock.json', JSON.stringify({ packages: { '': { version: own }, zod } }))
+  const lock = (version: string, zod: string, bin = 'a.mjs'): string => {
+    write('package.json', JSON.stringify({ version, bin }))
+    return write('package-lock.json', JSON.stringify({ packages: { '': { version }, zod } }))
+  }
   for (const path of code) write(path, 'first')
   lock('1', '1')
   const seen = new Set([digestEngine(home)])
   for (const path of ['harness/a.md', 'harness/a.test.ts', 'results/runs/a/run.json']) write(path)
   lock('2', '1')
   expect(seen).toContain(digestEngine(home))
-  for (const change of [...code.map((path) => () => write(path)), () => lock('2', '2')]) {
+  const ofPackages = [() => lock('2', '2'), () => lock('2', '2', 'b.mjs')]
+  for (const change of [...code.map((path) => () => write(path)), ...ofPackages]) {
     expect(seen, change()).not.toContain(digestEngine(home))
     seen.add(digestEngine(home))
   }

@@ -38,6 +38,7 @@ const ENGINE_FOLDERS = [
   'systems',
   'workloads',
 ]
+const ENGINE_FILES = ['downloads.lock.json', 'tsconfig.json', 'tsconfig.build.json']
 
 /**
  * A digest of the engine, on which every check depends: all code and all pinned dependencies. Systems count too, because they
@@ -45,10 +46,11 @@ const ENGINE_FOLDERS = [
  */
 export const digestEngine = (home = root): string => {
   const files = ENGINE_FOLDERS.flatMap((name) => listSources(join(home, name)))
-  const { '': _, ...packages } = JSON.parse(
-    readFileSync(join(home, 'package-lock.json'), 'utf8'),
-  ).packages
-  return digest([...files, join(home, 'downloads.lock.json')], packages, home)
+  const read = (name: string) => JSON.parse(readFileSync(join(home, name), 'utf8'))
+  const { '': _, ...packages } = read('package-lock.json').packages
+  const manifest = { ...read('package.json'), version: undefined }
+  const settings = ENGINE_FILES.map((name) => join(home, name))
+  return digest([...files, ...settings], [manifest, packages], home)
 }
 
 /** The commit that is checked out. A `+` means that files other than the records have changed since. */
