@@ -10,18 +10,21 @@ const files: Readonly<Record<string, string>> = {
   'harness/testing/command.ts': "const built = '../../dist/packed/main.js'",
   'harness/cli.test.ts': "import { commandIn } from './testing/command.ts'",
   'harness/guide.test.ts': "const page = join(root, 'docs', name)",
+  'harness/package.test.ts': "symlinkSync(root, join(project, 'node_modules/schism'), 'checkers')",
+  'scripts/suite/set-up.ts': "import { chooseSeed } from './seed.ts'",
 }
 const tests = Object.keys(files).filter((file) => file.endsWith('.test.ts'))
 
 test.each([
-  ['checkers/core.ts', ['set', 'cli']],
+  ['checkers/core.ts', ['set', 'cli', 'package']],
   ['checkers/set.test.ts', ['set']],
-  ['nemesis/kill.ts', ['cli']],
-  ['harness/supervisor/jails.c', ['build', 'cli']],
+  ['nemesis/kill.ts', ['cli', 'package']],
+  ['harness/supervisor/jails.c', ['build', 'cli', 'package']],
   ['harness/testing/command.ts', ['cli']],
   ['docs/sets.md', ['guide']],
   ['LICENSE', []],
-  ['package-lock.json', ['set', 'build', 'cli', 'guide']],
+  ['package-lock.json', ['set', 'build', 'cli', 'guide', 'package']],
+  ['scripts/suite/seed.ts', ['set', 'build', 'cli', 'guide', 'package']],
 ])('a change of %s affects the tests %j', (changed, expected) => {
   const affected = selectAffected(tests, [changed], (file) => files[file] ?? '')
   expect(affected.map((file) => /(\w+)\.test/.exec(file)![1])).toEqual(expected)

@@ -7,15 +7,17 @@ import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path/posix'
 import { root } from '../setup.mjs'
 
-const CONFIGURATION =
-  /^(package(-lock)?\.json|tsconfig.*|vitest\.config\.ts|scripts\/suite\/set-up\.ts)$/
+const CONFIGURATION = /^(package(-lock)?\.json|tsconfig.*)$/
+/** Vitest loads these files, and what they import, for every test. */
+const SET_UP = ['vitest.config.ts', 'scripts/suite/set-up.ts', 'scripts/suite/test-folder.ts']
 const BUILT =
   /^(bin|checkers|harness|nemesis|npm-locks|results|systems|workloads)\/|^scripts\/[^/]*\.mjs$|^downloads/
 const FOR_TESTS = /\.test(-helper)?\.ts$|\/testing\//
 const MODULE = /\.(tsx?|mjs)$/
 
 /** The catalog finds plug-ins by scanning folders, and the rest is built code. */
-const USES_ALL_CODE = /\bdist\/|['/]dist'|schism\.mjs|\bloadCatalog\b|\bloadPlugIns?\b/
+const USES_ALL_CODE =
+  /\bdist\/|['/]dist'|schism\.mjs|node_modules\W+schism|\bloadCatalog\b|\bloadPlugIns?\b/
 
 interface Module {
   /** Without comments. */
@@ -45,6 +47,7 @@ export const selectAffected = (
   const hasNewBuild = changed.some((file) => BUILT.test(file) && !FOR_TESTS.test(file))
   // Code reaches other files by a path, which it often joins from parts. It names at least the file or one of its folders.
   const words = changed.flatMap((file) => {
+    if (file.endsWith('.test.ts')) return [basename(file)]
     if (!BUILT.test(file)) return [basename(file), file.split('/')[0]!]
     return MODULE.test(file) && !FOR_TESTS.test(file) ? [] : file.split('/').slice(-2)
   })
@@ -61,12 +64,14 @@ export const selectAffected = (
       (readsFiles && isNamed(withoutImports))
     )
   }
-  return tests.filter((test) => {
-    const reached = new Set([test])
+  const listReached = (files: readonly string[]): readonly string[] => {
+    const reached = new Set(files)
     // The loop also visits the files that it adds.
     for (const file of reached) for (const next of load(file).imports) reached.add(next)
-    return [...reached].some(isAffected)
-  })
+    return [...reached]
+  }
+  if (listReached(SET_UP).some((file) => changed.includes(file))) return tests
+  return tests.filter((test) => listReached([test]).some(isAffected))
 }
 
 const listFiles = (...args: readonly string[]): readonly string[] =>
@@ -81,9 +86,9 @@ export const listAffectedTests = (commit: string): readonly string[] => {
   const tests = [...listFiles('ls-files', '-z'), ...added].filter((file) =>
     file.endsWith('.test.ts'),
   )
-  // These two read every source file.
+  // These read every source file of their kind.
   const always = changed.some((file) => /\.(tsx?|mjs|[ch])$/.test(file))
-    ? ['harness/tidy.test.ts', 'scripts/suite/mutations.test.ts']
+    ? ['harness/tidy.test.ts', 'scripts/suite/mutations.test.ts', 'scripts/format-c.test.ts']
     : []
   return [...new Set([...selectAffected(tests, changed, read), ...always])]
 }
