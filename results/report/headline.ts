@@ -106,7 +106,7 @@ const describeInterrupted = (findings: ReportInput): string =>
 /** What the vendor promises, in the vendor's words. Undefined if that promise is not the one that broke. */
 export const formatPromise = (findings: ReportInput): string | undefined => {
   const { run } = findings
-  if (run === undefined) return 'unknown: the history was checked against a model, not a promise'
+  if (run === undefined) return 'not recorded: a history does not say what its system promises'
   if (!isClaimAtStake(findings)) return undefined
   return `${printableLine(run.claim.model, 60)}: ${printableLine(run.claim.says, 300)}`
 }
