@@ -414,6 +414,11 @@ describe('access to the outside world', () => {
     only(/\bquote\b.* from 'shlex'/, ['results/command-line.ts'])
   })
 
+  // It resolves `..` in the target of a link by its text, unlike the kernel. So a check and a copy could see different folders.
+  test('no product code calls the plain realpathSync', () => {
+    only(/\brealpathSync\(/, [])
+  })
+
   test('no product code calls Math.random', () => {
     only(/\bMath\.random\b/, [])
   })

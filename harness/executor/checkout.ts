@@ -30,7 +30,7 @@ export class Checkout {
       await git('clone', '--quiet', '--shared', '--no-checkout', root, this.folder)
     }
     await git('-C', this.folder, 'checkout', '--quiet', '--force', '--detach', hash)
-    const here = relative(root, realpathSync('.'))
+    const here = relative(root, realpathSync.native('.'))
     const cwd = join(this.folder, here)
     if (!existsSync(cwd)) throw new EnvironmentError(`it has no folder ${here}`, 'build-failed')
     if (build !== undefined) await runBuild(build, cwd, signal)

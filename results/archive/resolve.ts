@@ -46,7 +46,7 @@ const asFolder = (path: string): string => {
 /** The target of the `latest` link: the most recently started run, even if it has no `run.json` yet. */
 const latest = (store: string): string => {
   const link = join(store, LATEST)
-  if (existsSync(link)) return runFolder(store, basename(realpathSync(link)))
+  if (existsSync(link)) return runFolder(store, basename(realpathSync.native(link)))
   const [newest] = listRuns(store)
   if (newest === undefined) throw new StoreError(`${store}: no run yet`)
   return newest.folder

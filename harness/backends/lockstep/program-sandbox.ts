@@ -47,7 +47,9 @@ export interface ProgramSandbox {
 const isInside = (path: string, folder: string): boolean => !relative(folder, path).startsWith('..')
 
 const isLinkOutOf = (folder: string, path: string): boolean =>
-  isInside(path, folder) && isFile(path) && !isInside(realpathSync(path), realpathSync(folder))
+  isInside(path, folder) &&
+  isFile(path) &&
+  !isInside(realpathSync.native(path), realpathSync.native(folder))
 
 export const planProgramSandbox = (
   argv: readonly string[],
@@ -74,7 +76,7 @@ export const planProgramSandbox = (
   const linked = argv.filter((word) => isLinkOutOf(project, resolve(cwd, word)))
   const mentioned = [
     ...argv,
-    ...linked.flatMap((word) => [resolve(cwd, word), realpathSync(resolve(cwd, word))]),
+    ...linked.flatMap((word) => [resolve(cwd, word), realpathSync.native(resolve(cwd, word))]),
     folder,
     ...path,
     ...passed.flatMap(([, value]) => value!.split(delimiter)),

@@ -77,7 +77,7 @@ const describeImport = (path: string) => {
 
 /** Reads the program's file, the files of the same language beside it, and those that any of them may import. */
 const readSources = ({ program, folders, project }: ProgramSources): readonly Buffer[] => {
-  const file = program && realpathSync(program)
+  const file = program && realpathSync.native(program)
   if (file !== undefined && !SOURCE_FILE.test(file)) return [readFileSync(file)]
   const near = file === undefined ? folders : [dirname(file)]
   const isOfLanguage = (other: string): boolean =>

@@ -11,7 +11,7 @@ export const resolveRunInStore = (store: string, id: string): string | undefined
   try {
     const folder = runFolder(store, id)
     if (!lstatSync(folder).isDirectory()) return undefined
-    const real = join(realpathSync(store), id)
+    const real = join(realpathSync.native(store), id)
     return own.every((name) => isPlainOrAbsent(join(real, name))) ? real : undefined
   } catch (error) {
     if (error instanceof StoreError || isMissing(error)) return undefined
@@ -36,7 +36,7 @@ export const resolveFileInRun = (folder: string, path: string): string | undefin
   try {
     const full = join(folder, ...parts)
     // The real path differs if any part is a link.
-    return realpathSync(full) === full && lstatSync(full).isFile() ? full : undefined
+    return realpathSync.native(full) === full && lstatSync(full).isFile() ? full : undefined
   } catch (error) {
     if (isMissing(error)) return undefined
     throw error

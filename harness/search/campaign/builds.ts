@@ -126,7 +126,9 @@ const makeJob = async ({ version, image, commit }: Build, options: BuildOptions)
 const withRelativePaths = async (spec: RunSpec): Promise<RunSpec> => {
   const root = await git('rev-parse', '--show-toplevel')
   const move = (word: string): string =>
-    isAbsolute(word) && isInside(root, word) ? `./${relativePath(realpathSync('.'), word)}` : word
+    isAbsolute(word) && isInside(root, word)
+      ? `./${relativePath(realpathSync.native('.'), word)}`
+      : word
   const { userSystem, workloadFile, plugIns } = spec
   return {
     ...spec,

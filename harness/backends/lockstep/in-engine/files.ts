@@ -75,7 +75,7 @@ export class FileSet {
   }
 
   private resolve(path: string): string {
-    const real = realpathSync(path)
+    const real = realpathSync.native(path)
     if (real !== path) this.links.set(path, real)
     return real
   }

@@ -34,7 +34,7 @@ const UNUSED_FILES = /\.(d\.[cm]?ts|map|md|tsbuildinfo)$/
 const toNodeArchitecture = (processor: string): string =>
   processor === 'amd64' ? 'x64' : processor
 
-const findRoot = (): string => realpathSync(pathInPackage('.') || '.')
+const findRoot = (): string => realpathSync.native(pathInPackage('.') || '.')
 
 /** The only native code that a runner needs, as `NAME@VERSION`. npm has installed it only for this host's platform. */
 export const nameBundlerBinding = (processor: string): string => {
@@ -119,7 +119,7 @@ const ensureFilesImage = async (
   const tools = await ensureDebianImage(engine, 'compiler', BUILD_TOOLS, request)
   const binding = nameBundlerBinding((await describeEngine(engine)).processor)
   const bindingName = binding.slice(0, binding.lastIndexOf('@'))
-  const bundler = realpathSync(findPackageFolder('rolldown', root)!)
+  const bundler = realpathSync.native(findPackageFolder('rolldown', root)!)
   const lacksBinding = findPackageFolder(bindingName, bundler) === undefined
   const bindingFolder = `/image${toImagePath(join(bundler, 'node_modules', bindingName))}`
   const [supervisor, transfer] = [containerPaths.supervisor, containerPaths.transfer].map(

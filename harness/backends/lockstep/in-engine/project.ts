@@ -157,7 +157,9 @@ export const collectProject = async (
   const named = paths.filter(isFile)
   const systemFiles = listSystemFiles(target).map((path) => resolve(cwd, path))
   // Only code reads files that the run does not name.
-  const code = paths.filter((path) => !systemFiles.includes(path)).map((path) => realpathSync(path))
+  const code = paths
+    .filter((path) => !systemFiles.includes(path))
+    .map((path) => realpathSync.native(path))
   const folders = code.map((path) => (isFile(path) ? dirname(path) : path))
   // `python3 -m node` names no file.
   if (code.length === 0 && listCommandWords(target, cwd).length > 0) folders.push(cwd)

@@ -70,7 +70,7 @@ const ensureCopy = async (inspected: InspectedImage, waiting: WaitOptions): Prom
     waiting.progress(`image ${image.name}: copying its files`)
     chmodSync(into, 0o700)
     const save = (tar: NodeJS.ReadableStream) =>
-      unpack(tar, join(realpathSync(into), 'root'), signal)
+      unpack(tar, join(realpathSync.native(into), 'root'), signal)
     if (!isInJobContainer()) return readFromEngine(image, save)
     const file = await connectToController().call('copyImage', image.id, signal)
     await save(createReadStream(file)).finally(() => rmSync(file))
@@ -100,7 +100,7 @@ const unpack = async (tar: NodeJS.ReadableStream, root: string, signal: AbortSig
 /** Returns the path of a file of the archive. @throws EnvironmentError if a symbolic link or `..` would lead elsewhere */
 const locate = (root: string, name: string): string => {
   const path = join(root, name).replace(/\/$/, '')
-  if (!isInside(root, path) || realpathSync(dirname(path)) !== dirname(path))
+  if (!isInside(root, path) || realpathSync.native(dirname(path)) !== dirname(path))
     throw new EnvironmentError(`the image has a file outside its root: ${name}`)
   return path
 }

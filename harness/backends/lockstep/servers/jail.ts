@@ -72,8 +72,8 @@ const toAbsolute = (path: string): string => join('/', path)
 
 /** Returns the host's path of a file in an image, or undefined if it is missing or a link leads out of the image. */
 const findInImage = ({ folder }: ImageFiles, path: string): string | undefined => {
-  const real = existsSync(join(folder, path)) ? realpathSync(join(folder, path)) : undefined
-  return real !== undefined && isInside(realpathSync(folder), real) ? real : undefined
+  const real = existsSync(join(folder, path)) ? realpathSync.native(join(folder, path)) : undefined
+  return real !== undefined && isInside(realpathSync.native(folder), real) ? real : undefined
 }
 
 const hasLink = (image: ImageFiles, path: string): boolean =>
@@ -167,7 +167,7 @@ const planMounts = (plan: JailPlan, all: readonly JailPlan[]): readonly Mount[] 
     ...binds.map(({ from, to }, nth) => ({
       name: `bind-${node}-${nth}`,
       target: to,
-      source: realpathSync(from),
+      source: realpathSync.native(from),
     })),
     ...Object.keys(memoryFolders).map((target, nth) => ({
       name: `memory-${node}-${nth}`,
@@ -281,7 +281,7 @@ const writeFiles = (supervisor: Supervisor, plan: JailPlan, all: readonly JailPl
   write(`${findWorkingFolder(plan)}/`, '')
   for (const [path, text] of plan.files) write(path, text)
   for (const { to, text, mode } of texts) write(to, text, mode)
-  for (const file of copies.flatMap(({ from, to }) => readTree(realpathSync(from), to)))
+  for (const file of copies.flatMap(({ from, to }) => readTree(realpathSync.native(from), to)))
     if (file.type !== 'symlink')
       write(file.type ? `${file.name}/` : file.name, file.content, file.mode)
 }
