@@ -21,6 +21,15 @@ test('a truncated history is unknown, and does not replace the stored violation'
   expect(stdout).toContain('the history has 4 events')
 })
 
+test('one lost event is enough to make a history truncated', async () => {
+  expect((await schism(...'test raft --backend sim --time-limit 2'.split(' '))).exitCode).toBe(0)
+  const history = readFileSync(latest('history.jsonl'), 'utf8')
+  writeFileSync(latest('history.jsonl'), history.replace(/.*\n$/, ''))
+  const { exitCode, stdout } = await schism('check', 'latest')
+  expect(exitCode).toBe(2)
+  expect(stdout).toMatch(/the history has \d+ events, but had/)
+})
+
 test('a check that runs out of time does not replace a verdict', async () => {
   expect((await schism(...'test raft --backend sim --time-limit 20'.split(' '))).exitCode).toBe(0)
   expect((await schism('check', 'latest', '--check-timeout', '1ms')).exitCode).toBe(2)
