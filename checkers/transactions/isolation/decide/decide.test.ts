@@ -99,7 +99,8 @@ describe('short histories', () => {
   ] as const)(
     'with repeated values get the same verdict as the definition of %s',
     (level, kind, given) => {
-      for (const seed of seeds(RUNS / 3)) {
+      // With the first seed, the solver changes the source of a read that the sweep has passed.
+      for (const seed of [587_403_275, ...seeds(RUNS / 3)]) {
         const history = smallHistory(seed, { values: 3, transactions: 5 })
         const verdict = createRwRegisterChecker(level)(history, unlimited)
         if (isVacuous(verdict)) continue

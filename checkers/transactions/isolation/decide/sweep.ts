@@ -60,9 +60,16 @@ export class OrderReplayer {
    * first. Undefined if the order is valid.
    */
   findBrokenClause(): Clause | undefined {
+    const clause = this.replayFrom(this.graph.changedFrom)
+    if (clause !== undefined || this.view !== 'parallel' || this.choices.size === 0) return clause
+    // What a transaction saw also depends on the sources of earlier reads, and the solver can change those without moving a node.
+    return this.replayFrom(0)
+  }
+
+  private replayFrom(position: number): Clause | undefined {
     const { graph, moments, done, current, replaced } = this
     const { size, firstVersion, key } = this.footprints
-    this.rewind(graph.changedFrom)
+    this.rewind(position)
     graph.changedFrom = graph.size
     const start = this.count
     let clause: Clause | undefined
