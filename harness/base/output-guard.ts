@@ -28,9 +28,15 @@ export const inheritColours = (): void => {
   chalk.level = (getEnvironmentData(COLOUR_LEVEL) as ColorSupportLevel | undefined) ?? chalk.level
 }
 
+/** Sets the colours of this process and of its future threads. A helper process has no terminal, and takes its parent's. */
+export const setColours = (level: ColorSupportLevel): void => {
+  chalk.level = level
+  setEnvironmentData(COLOUR_LEVEL, level)
+}
+
 /** Filters standard output and standard error from now on. */
 export const guardOutput = (): void => {
-  setEnvironmentData(COLOUR_LEVEL, chalk.level)
+  setColours(chalk.level)
   for (const stream of [process.stdout, process.stderr]) {
     const write = stream.write.bind(stream) as Write
     const guarded: Write = (chunk, ...rest) => {

@@ -3,11 +3,12 @@
  * its run, removes its containers and ends.
  */
 
+import type { ColorSupportLevel } from 'chalk'
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import { classifyError } from '../base/classify-error.ts'
 import { delayOptimization } from '../base/compiler.ts'
 import { Interrupted } from '../base/errors.ts'
-import { guardOutput } from '../base/output-guard.ts'
+import { guardOutput, setColours } from '../base/output-guard.ts'
 import { killOwnTree } from '../base/platform.ts'
 import { createSerialQueue, succeeds } from '../base/promises.ts'
 import { keepThreadPoolAwake } from '../base/thread-pool.ts'
@@ -26,6 +27,8 @@ import { collectFiles, type ResultWithFiles } from './run-files.ts'
 
 export interface JobMessage extends ExecutorOptions {
   readonly job: Job
+  /** The colours of the parent, which prints the report. */
+  readonly colours: ColorSupportLevel
   /** Which events the parent wants: those of faults, or all that its live progress shows. */
   readonly events: 'none' | 'faults' | 'live'
   readonly stop?: Pick<StopWatcher, 'atNs' | 'command'>
@@ -134,7 +137,8 @@ process.on('message', (message: MessageToRunner) => {
   if (message === 'interrupt') return interrupt()
   if (message === 'close') return close()
   if ('nextNs' in message) return resume?.(message.nextNs ?? undefined)
-  const { job, events, stop, parentStore, ...options } = message
+  const { job, events, stop, parentStore, colours, ...options } = message
+  setColours(colours)
   current = { job, interrupt: new AbortController() }
   const { signal } = current.interrupt
   void inTurn(async () => {

@@ -1,5 +1,7 @@
 /** The parent's handle on a child process that executes jobs. Unlike a thread, a process can be killed with its children. */
+
 import { resolve } from 'node:path'
+import chalk from 'chalk'
 import { omitUndefined } from '../../results/defined.ts'
 import { INTERRUPTION, type Reason } from '../../results/outcome.ts'
 import { withForwardSlashes } from '../../results/platform.ts'
@@ -179,6 +181,7 @@ export class RunnerProcess {
     const { workspace, observer } = this.options
     const store = resolve(options.store)
     return {
+      colours: chalk.level,
       job: workspace ? withPortablePaths(job) : job,
       limits: options.limits,
       events: progress ? 'live' : observer ? 'faults' : 'none',
