@@ -3,7 +3,7 @@ import { selectAffected } from './affected.ts'
 import { estimateSecondsLeft } from './durations.ts'
 
 const files: Readonly<Record<string, string>> = {
-  'checkers/set.ts': "import { a } from './core.ts'\n// See docs/sets.md.",
+  'checkers/set.ts': "import { a } from './core.ts'\n// See docs/index.md.",
   'checkers/set.test.ts': "import { set } from './set.ts'",
   'harness/build.ts': "const sources = join(here, 'supervisor')",
   'harness/build.test.ts': "import { build } from './build.ts'",
@@ -21,7 +21,7 @@ test.each([
   ['nemesis/kill.ts', ['cli', 'package']],
   ['harness/supervisor/jails.c', ['build', 'cli', 'package']],
   ['harness/testing/command.ts', ['cli']],
-  ['docs/sets.md', ['guide']],
+  ['docs/index.md', ['guide']],
   ['LICENSE', []],
   ['package-lock.json', ['set', 'build', 'cli', 'guide', 'package']],
   ['scripts/suite/seed.ts', ['set', 'build', 'cli', 'guide', 'package']],
