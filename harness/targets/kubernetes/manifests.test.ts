@@ -110,6 +110,7 @@ describe('workloads', () => {
     expect(planObjects([web()], { services: [] }).system.sizes).toEqual({
       default: 1,
       allowed: [1],
+      isDeclared: true,
     })
   })
 
