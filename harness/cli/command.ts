@@ -156,11 +156,17 @@ const toYargsOption = (option: CommandOption): Options => {
   }
 }
 
+interface YargsModuleOptions {
+  readonly signal: AbortSignal
+  readonly done: (conclusions: readonly Conclusion[]) => void
+  /** Whether help or completions may be printed. If not, the options are hidden. */
+  readonly showsHelp: boolean
+}
+
 /** Converts a command for yargs; `done` receives its conclusions. */
 export const toYargsModule = (
   command: Command,
-  signal: AbortSignal,
-  done: (conclusions: readonly Conclusion[]) => void,
+  { signal, done, showsHelp }: YargsModuleOptions,
 ): CommandModule => ({
   command: command.command,
   describe: command.describe,
@@ -170,7 +176,9 @@ export const toYargsModule = (
       yargs.positional(name, { ...positional, type: 'string' })
     }
     const options = Object.entries(listOptions(command))
-    for (const [name, option] of options) yargs.option(name, toYargsOption(option))
+    for (const [name, option] of options)
+      yargs.option(name, { ...toYargsOption(option), ...(!showsHelp && { hidden: true }) })
+    if (!showsHelp) return yargs
     const { common = [] } = command
     for (const [group, heading] of Object.entries(optionGroups)) {
       const names =

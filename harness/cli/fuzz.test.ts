@@ -96,8 +96,7 @@ test('mutated command lines are accepted or refused, without a crash or a hang',
     const known = [{ ...command!, run: argv[0] === 'test' ? planTest : async () => [] }]
     const signal = new AbortController().signal
     const parser = createParser(replaceMaelstromOptions(argv), { known, signal, done: warn })
-    // yargs prepares the help text at every call, and wrapping it would take most of the time.
-    await parser.wrap(null).parseAsync()
+    await parser.parseAsync()
   })
 })
 

@@ -6,6 +6,7 @@ import { UsageError } from '../base/errors.ts'
 import { findClosestName, formatDidYouMean } from '../base/suggestion.ts'
 import { version } from '../base/version.ts'
 import {
+  COMPLETION_FLAG,
   type Command,
   type CommandOption,
   commonOptions,
@@ -30,6 +31,8 @@ export const createParser = (
   argv: readonly string[],
   { known, signal, done }: ParserOptions,
 ): Argv => {
+  // yargs lays out the help for every command line, which takes far longer than parsing it.
+  const showsHelp = argv.some((word) => word.includes('help') || word === COMPLETION_FLAG)
   const cli = yargs(argv.map((word) => (word === '-' ? DASH_PLACEHOLDER : word)))
     .scriptName('schism')
     // Declared globally, so that yargs does not take the command's name as the value of one of these flags.
@@ -37,8 +40,7 @@ export const createParser = (
     .demandCommand(1, 'expected a command')
     .strict()
     .parserConfiguration({ 'parse-numbers': false, 'parse-positional-numbers': false })
-    // yargs lays out the help for every command line, and wrapping it takes longer than parsing.
-    .wrap(argv.some((word) => word.includes('help')) ? findOutputWidth() : null)
+    .wrap(showsHelp ? findOutputWidth() : null)
     .exitProcess(false)
     .fail((message: string | null, error) => {
       // `message` is null if the command threw the error, and not the parser.
@@ -51,7 +53,7 @@ export const createParser = (
   // After a command, `--version` means the version of the tested system.
   if (argv[0] === '--version') cli.version(version)
   else cli.version(false)
-  for (const command of known) cli.command(toYargsModule(command, signal, done))
+  for (const command of known) cli.command(toYargsModule(command, { signal, done, showsHelp }))
   return cli
 }
 
