@@ -89,18 +89,20 @@ export class History<C extends Call = Call> implements Iterable<HistoryEvent<C>>
     const servedBy = this.servedBy.at(position)
     const error = this.errors.get(position)
     const process = columns.process[position]!
-    return {
+    // Spreading the optional fields would take three times as long.
+    const event: Record<string, unknown> = {
       index: columns.index[position]!,
       time: columns.time[position]!,
       type: typeNames[columns.type[position]!]!,
       process: process === NEMESIS ? 'nemesis' : process,
       f: this.fs[columns.f[position]!]!,
-      ...(key === NONE ? {} : { key: this.keys[key]! }),
-      value: columns.value.at(position),
-      ...(node === undefined ? {} : { node }),
-      ...(servedBy === undefined ? {} : { servedBy }),
-      ...(error === undefined ? {} : { error }),
-    } as HistoryEvent<C>
+    }
+    if (key !== NONE) event.key = this.keys[key]!
+    event.value = columns.value.at(position)
+    if (node !== undefined) event.node = node
+    if (servedBy !== undefined) event.servedBy = servedBy
+    if (error !== undefined) event.error = error
+    return event as unknown as HistoryEvent<C>
   }
 
   /** Whether events have real timestamps. In an imported history, the time may just be the position. */

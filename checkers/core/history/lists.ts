@@ -7,7 +7,7 @@
  * so it starts a second spine.
  */
 import { ElementInterner } from './elements.ts'
-import { growArray, IntList, NONE } from './typed-arrays.ts'
+import { growArray, IntList, NONE, SMALL_LENGTH } from './typed-arrays.ts'
 
 /** A new list is compared with this many of its key's most recently stored lists, to find one that it can share. */
 const MAX_COMPARISONS = 4
@@ -15,7 +15,7 @@ const MIN_CAPACITY = 8
 
 export class SharedPrefixLists {
   /** The element codes of all stored lists, concatenated. */
-  items = new Int32Array(1024)
+  items = new Int32Array(SMALL_LENGTH)
   /** For each stored list: its offset in `items`, and its length. */
   readonly start = new IntList()
   readonly length = new IntList()

@@ -6,7 +6,7 @@
 import { internKey } from '../maps.ts'
 import { ElementInterner } from './elements.ts'
 import { SharedPrefixLists } from './lists.ts'
-import { growArray, IntList, NONE } from './typed-arrays.ts'
+import { growArray, IntList, NONE, SMALL_LENGTH } from './typed-arrays.ts'
 
 /** The name of a register, a list or a queue. */
 export type Key = string | number
@@ -20,13 +20,13 @@ export class MicroOperations {
   /** The number of micro-operations; the columns may be longer. */
   used = 0
   /** Index into `fs`. */
-  f = new Uint8Array(64)
+  f = new Uint8Array(SMALL_LENGTH)
   /** Index into `keys`. */
-  key = new Int32Array(64)
+  key = new Int32Array(SMALL_LENGTH)
   /** For a scalar, its code in `elements`. For a list, the number of the stored list in `lists` that it is a prefix of. */
-  value = new Int32Array(64)
+  value = new Int32Array(SMALL_LENGTH)
   /** The length of a list, or SCALAR. */
-  length = new Int32Array(64)
+  length = new Int32Array(SMALL_LENGTH)
   readonly fs: string[] = []
   readonly keys: Key[] = []
   readonly elements = new ElementInterner()

@@ -3,7 +3,7 @@
  * arrays, because allocating a million small arrays takes longer than checking the history.
  */
 import { MicroOperations } from './micro-operations.ts'
-import { growArray, NONE } from './typed-arrays.ts'
+import { growArray, NONE, SMALL_LENGTH } from './typed-arrays.ts'
 
 /** Kinds of value in `ValueColumn.kind`. */
 export const ABSENT = 0
@@ -36,10 +36,10 @@ export class ValueColumn {
 
   constructor(
     /** Kind and code of each value; may be longer than `length`. */
-    public kind = new Uint8Array(32),
-    public code = new Int32Array(32),
+    public kind = new Uint8Array(SMALL_LENGTH),
+    public code = new Int32Array(SMALL_LENGTH),
     /** The items of all pairs and triples, concatenated. */
-    public elements = new Int32Array(64),
+    public elements = new Int32Array(SMALL_LENGTH),
     readonly transactions = new MicroOperations(),
     private readonly others: unknown[] = [],
   ) {}

@@ -48,6 +48,8 @@ export class OrderingConstraints {
   readonly facts: OrderingFact[] = []
   readonly choices: OrderingChoice[] = []
   private readonly numbers: EventNumbering
+  /** For each key, its versions without the initial one. */
+  private readonly writtenVersions: readonly number[][]
 
   constructor(
     private readonly problem: CommitOrderProblem,
@@ -55,6 +57,9 @@ export class OrderingConstraints {
     private readonly level: LevelDefinition,
   ) {
     this.numbers = new EventNumbering(level.view)
+    this.writtenVersions = Array.from({ length: part.keys }, () => [])
+    for (let version = part.keys; version < part.key.length; version++)
+      this.writtenVersions[part.key[version]!]!.push(version)
     this.moments = this.numbers.begin(part.size)
     for (let one = 0; one < part.size; one++) {
       const [from, to] = [this.numbers.begin(one), this.numbers.commit(one)]
@@ -65,15 +70,8 @@ export class OrderingConstraints {
       for (const read of listRowIndexes(part.firstRead, one)) this.addRead(read, one)
     }
     for (let one = part.keys; one < part.key.length; one++)
-      for (const other of this.writtenVersions(part.key[one]!))
+      for (const other of this.writtenVersions[part.key[one]!]!)
         if (one < other) this.addWriters(one, other)
-  }
-
-  private writtenVersions(key: number): readonly number[] {
-    const { part } = this
-    return [...part.key.keys()].filter(
-      (version) => version >= part.keys && part.key[version] === key,
-    )
   }
 
   /** Builds the fact "`one` commits before `other` begins". */
@@ -132,7 +130,7 @@ export class OrderingConstraints {
     const { part, numbers } = this
     const writer = part.writer[version]!
     const saw = `${this.describeRead(read, reader)} ${part.readAt[read]! < 0 ? 'because it saw' : 'from'} ${this.nameVersion(version)}`
-    const others = this.writtenVersions(part.readKey[read]!).filter(
+    const others = this.writtenVersions[part.readKey[read]!]!.filter(
       (other) => other !== version && part.writer[other] !== reader,
     )
     const choices = (this.level.view === 'committed' ? [] : others).map((other): OrderingChoice => {
