@@ -29,8 +29,12 @@ export const parsePerNode = (
 export const listSystemVersions = ({ version, versions = {} }: System): readonly string[] =>
   [...new Set([version, ...Object.keys(versions)])].toSorted(compareVersions)
 
-export const compareVersions = (a: string, b: string): number =>
-  a.localeCompare(b, 'en', { numeric: true })
+let collator: Intl.Collator | undefined
+
+export const compareVersions = (a: string, b: string): number => {
+  collator ??= new Intl.Collator('en', { numeric: true })
+  return collator.compare(a, b)
+}
 
 /** The version that a run records for a user-supplied image. Such a node is configured like the default version. */
 export const UNKNOWN_VERSION = 'custom-image'
