@@ -23,9 +23,10 @@ export interface RunInputs {
 const CODE = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'systems']
 
 let build: string | undefined
+let onDisk: { readonly stamp: number | undefined; readonly build: string } | undefined
 
-/** Hashes schism's code (about 50 ms), because clones with different code have the same version number. */
-const readBuild = (): string => {
+/** Hashes schism's code (about 0.2 s), because clones with different code have the same version number. */
+const hashBuild = (): string => {
   const root = join(import.meta.dirname, '../../..')
   const readCode = (folder: string): readonly Buffer[] =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
@@ -34,6 +35,13 @@ const readBuild = (): string => {
       .toSorted()
       .map((path) => readFileSync(join(root, folder, path)))
   return `${version}+${computeDigest(...CODE.flatMap(readCode)).slice(0, 8)}`
+}
+
+/** Hashes the code again only after a build or an installation. Each of these writes this module's file anew. */
+const readBuild = (): string => {
+  const stamp = statSync(new URL(import.meta.url), { throwIfNoEntry: false })?.ctimeMs
+  if (onDisk === undefined || onDisk.stamp !== stamp) onDisk = { stamp, build: hashBuild() }
+  return onDisk.build
 }
 
 /** Returns schism's version and code digest, cached from the first call. */
