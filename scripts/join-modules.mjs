@@ -50,6 +50,10 @@ const files = ['checkers', 'results', 'harness', 'workloads', 'nemesis', 'system
 const isEntry = ({ importers, dynamicImporters, exports }) =>
   importers.length === 0 || dynamicImporters.length > 0 || exports.includes('default')
 
+/** Whether a module is the program of a process. It acts when it is loaded, so no other module may share its file. */
+const isProgram = ({ importers, dynamicImporters, exports }) =>
+  importers.length + dynamicImporters.length + exports.length === 0
+
 /**
  * Maps each file to the load phases that need it. An entry point outside `loadPhases` gets a phase of its own. A module's
  * imports belong to all of the module's phases, so the joined files never import each other in a cycle.
@@ -103,8 +107,10 @@ const schism = {
   },
   buildEnd() {
     const groups = new Map()
-    for (const [file, all] of assignPhases((file) => this.getModuleInfo(file)))
-      groups.set(all.join(), [...(groups.get(all.join()) ?? []), file])
+    for (const [file, all] of assignPhases((file) => this.getModuleInfo(file))) {
+      const key = isProgram(this.getModuleInfo(file)) ? file : all.join()
+      groups.set(key, [...(groups.get(key) ?? []), file])
+    }
     for (const group of groups.values())
       if (group.length > 1 || usesImportMeta.has(group[0]))
         for (const file of group) joinedNames.set(file, toModuleName(group[0]).replaceAll('/', '-'))
