@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
 import { expect, test } from 'vitest'
-import { WITHOUT_ISOLATION } from '../harness/testing/queue.ts'
+import { WITHOUT_ISOLATION } from '../harness/testing/built.ts'
+import { root } from './setup.mjs'
 import { makeClone } from './suite/clone.ts'
 
 test('the script saves the finding of a bug and the record of a correct build, and skips them the next time', async () => {
@@ -11,13 +12,16 @@ test('the script saves the finding of a bug and the record of a correct build, a
   mkdirSync(join(clone, 'bin'))
   writeFileSync(
     join(clone, 'bin/schism.mjs'),
-    `await import('${pathToFileURL(WITHOUT_ISOLATION)}')`,
+    `await import('${pathToFileURL(join(root, 'bin/schism.mjs'))}')`,
   )
-  const words = '--budget 10m --shrink-runs 0 --seeds 1..1 --jobs 1 raft:RA4 outbox:none'.split(' ')
-  const run = () => execa('node', ['scripts/findings.mjs', ...words], { cwd: clone })
-  expect((await run()).stdout).toMatch(/^raft RA4: \d+ runs.*\noutbox none: 1 runs, 0 violations/)
+  const words = '--budget 10m --shrink-runs 0 --seeds 1..1 --jobs 1 leases:LE3 outbox:none'.split(
+    ' ',
+  )
+  const run = () =>
+    execa('node', ['scripts/findings.mjs', ...words], { cwd: clone, env: WITHOUT_ISOLATION })
+  expect((await run()).stdout).toMatch(/^leases LE3: \d+ runs.*\noutbox none: 1 runs, 0 violations/)
   const findings = join(clone, 'corpus/findings')
-  expect(existsSync(join(findings, 'raft/RA4/plan.json'))).toBe(true)
+  expect(existsSync(join(findings, 'leases/LE3/plan.json'))).toBe(true)
   const correct = JSON.parse(readFileSync(join(findings, 'outbox/correct.json'), 'utf8'))
   expect(correct).toMatchObject({ runs: 1, violations: 0 })
   expect((await run()).stdout).toBe('')

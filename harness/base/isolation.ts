@@ -3,21 +3,8 @@
  * process and thread loads and compiles schism again, which costs more than a short run. So schism's own tests do without them.
  */
 
-let isEnabled = true
-
-/** Whether runs get processes of their own, and checks get threads. */
-export const isIsolated = (): boolean => isEnabled
-
 /**
- * Calls a command whose runs and checks all execute in this thread, one at a time. Nothing can then be killed, so the limits of
- * time and memory hold only where the code asks for them itself.
+ * Whether runs get processes of their own, and checks get threads. With `SCHISM_ISOLATION=off`, they all execute in this thread,
+ * one at a time. Nothing can then be killed, so the limits of time and memory hold only where the code asks for them itself.
  */
-export const withoutIsolation = async <T>(command: () => Promise<T>): Promise<T> => {
-  const before = isEnabled
-  isEnabled = false
-  try {
-    return await command()
-  } finally {
-    isEnabled = before
-  }
-}
+export const isIsolated = (): boolean => process.env.SCHISM_ISOLATION !== 'off'

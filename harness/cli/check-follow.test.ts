@@ -55,12 +55,8 @@ test('an incomplete last line is ignored, and Ctrl-C prints the result so far', 
   const lines = ['invoke\t:write\t12', 'ok\t:write\t12', 'invoke\t:read\tnil', 'ok\t:read\t1']
   writeFileSync(join(cwd, 'log'), lines.map((line) => `INFO  jepsen.util - 0\t:${line}`).join('\n'))
   expect((await schism('check', 'log', '--quiet')).exitCode).toBe(1)
-  const others = process.listeners('SIGINT')
-  const findHandler = () => process.listeners('SIGINT').find((one) => !others.includes(one))
-  const ended = schism('check', '--follow', 'log')
-  await expect.poll(findHandler).toBeDefined()
-  findHandler()!('SIGINT')
-  const { exitCode, stdout } = await ended
+  const interrupted = commandIn({ cwd, shouldInterrupt: () => true })
+  const { exitCode, stdout } = await interrupted('check', '--follow', 'log')
   expect(stdout).toContain('no violation is certain in the first 3 events')
   expect(exitCode).toBe(130)
 })

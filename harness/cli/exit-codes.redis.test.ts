@@ -1,12 +1,8 @@
 /** The table of exit codes, with runs that execute through a queue. */
 import { afterAll } from 'vitest'
+import { WITHOUT_ISOLATION } from '../testing/built.ts'
 import { announceStarts, testExitCodes } from '../testing/exit-codes.ts'
-import {
-  type SpawnOptions,
-  startQueue,
-  type TestQueue,
-  WITHOUT_ISOLATION,
-} from '../testing/queue.ts'
+import { type SpawnOptions, startQueue, type TestQueue } from '../testing/queue.ts'
 
 const queues: TestQueue[] = []
 
@@ -18,15 +14,10 @@ const startWorker = async (place: SpawnOptions): Promise<readonly string[]> => {
 }
 
 const startWorkers = async (cwd: string) => ({
-  usual: await startWorker({ cwd, bin: WITHOUT_ISOLATION }),
+  usual: await startWorker({ cwd, env: WITHOUT_ISOLATION }),
   interrupted: await startWorker({ cwd, env: announceStarts(cwd) }),
 })
 
-// A command cannot tell who has executed a run, and `exit-codes.test.ts` has the whole table. So it remains to show that the
-// queue carries each outcome, and that each command uses the queue and can leave it.
-testExitCodes(
-  startWorkers,
-  (command, scenario) => command === 'test' || ['violation', 'Ctrl-C'].includes(scenario),
-)
+testExitCodes(startWorkers)
 
 afterAll(() => Promise.all(queues.map((queue) => queue.stop())))

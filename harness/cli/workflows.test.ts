@@ -9,6 +9,7 @@ import { execa } from 'execa'
 import { afterAll, describe, expect, test, vi } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { loadConfig } from '../commands/ci/file.ts'
+import { WITHOUT_ISOLATION } from '../testing/built.ts'
 import { ciCommand } from './ci.ts'
 
 /** The timeouts are long because these tests run whole matrices, possibly on a busy machine. */
@@ -94,7 +95,12 @@ describe('the GitHub action', () => {
     const { exitCode, stdout } = await execa('bash', ['-e', '-o', 'pipefail', '-c', step.run!], {
       reject: false,
       cwd: folder,
-      env: { ...Object.fromEntries(env), GITHUB_OUTPUT: outputs, GITHUB_ACTIONS: '' },
+      env: {
+        ...Object.fromEntries(env),
+        ...WITHOUT_ISOLATION,
+        GITHUB_OUTPUT: outputs,
+        GITHUB_ACTIONS: '',
+      },
     })
     return { exitCode, stdout, outputs: readFileSync(outputs, 'utf8') }
   }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { describe, expect, test } from 'vitest'
+import { withoutIsolation } from '../testing/built.ts'
 import { commandIn } from '../testing/command.ts'
 import { readGuide, runGuideStep } from '../testing/guide.ts'
 import { requireToolchain } from '../testing/toolchains.ts'
@@ -286,7 +287,7 @@ test('every code block in docs/tutorials/maelstrom-programs.md works', async () 
   symlinkSync(bin, join(folder, 'node_modules/.bin/schism'))
   const steps = readGuide('tutorials/maelstrom-programs.md').flatMap((section) => section.steps)
   expect(steps).toHaveLength(7)
-  for (const step of steps) await runGuideStep(step, folder)
+  for (const step of steps) await withoutIsolation(() => runGuideStep(step, folder))
 })
 
 test.for([

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { WITHOUT_ISOLATION } from '../testing/built.ts'
 import { runInTerminal } from '../testing/terminal.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -18,7 +19,7 @@ const runCommand = async (command: string): Promise<string> => {
     .replace(/^npx /, 'node_modules/.bin/')
     // On a busy machine, the default time limit would end the minimization at a different run.
     .replace(' shrink ', ' shrink --shrink-runs 100000 ')
-  const env = { GITHUB_ACTIONS: '', XDG_STATE_HOME: join(cwd, 'state') }
+  const env = { ...WITHOUT_ISOLATION, GITHUB_ACTIONS: '', XDG_STATE_HOME: join(cwd, 'state') }
   const { exitCode, text: all } = await runInTerminal(line, cwd, env)
   expect(exitCode, `${command}\n${all}`).toBe(expected)
   return all

@@ -5,7 +5,7 @@
 import { Console } from 'node:console'
 import chalk from 'chalk'
 import { createSerialQueue } from '../base/promises.ts'
-import { importBuilt, inThisThread } from './built.ts'
+import { importBuilt, withoutIsolation } from './built.ts'
 
 export interface CommandResult {
   readonly exitCode: number
@@ -21,6 +21,8 @@ export interface CommandOptions {
   readonly isIsolated?: boolean
   /** Called while the command runs, with each piece of its standard error. */
   readonly onStderr?: (text: string) => void
+  /** The command gets Ctrl-C as soon as this returns true. */
+  readonly shouldInterrupt?: () => boolean
 }
 
 /** Commands run one at a time, because the working directory and the environment are global to the process. */
@@ -34,7 +36,7 @@ export const commandIn =
 
 const run = async (
   args: readonly string[],
-  { cwd, env, isIsolated, onStderr }: CommandOptions,
+  { cwd, env, isIsolated, onStderr, shouldInterrupt }: CommandOptions,
 ): Promise<CommandResult> => {
   const { runCommandLine } =
     await importBuilt<typeof import('../cli/command-line.ts')>('cli/command-line')
@@ -44,11 +46,13 @@ const run = async (
   Object.assign(process.env, { DOCKER_HOST: 'unix:///nowhere/docker.sock', NO_COLOR: '1' }, env)
   chalk.level = 0
   globalThis.console = new Console(process.stdout, process.stderr)
+  const stopWatching = shouldInterrupt && interruptWhen(shouldInterrupt)
   try {
     const command = () => runCommandLine(args, () => {})
-    const exitCode = await (isIsolated ? command() : inThisThread(command))
+    const exitCode = await (isIsolated ? command() : withoutIsolation(command))
     return { exitCode, stdout: stdout.end(), stderr: stderr.end() }
   } finally {
+    stopWatching?.()
     stdout.end()
     stderr.end()
     globalThis.console = before.console
@@ -58,6 +62,18 @@ const run = async (
     for (const name of Object.keys(process.env)) if (!(name in before.env)) delete process.env[name]
     Object.assign(process.env, before.env)
   }
+}
+
+/** Calls the command's own handler of SIGINT. A real signal would also reach the test runner. @returns a function that cancels it */
+const interruptWhen = (isDue: () => boolean): (() => void) => {
+  const others = process.listeners('SIGINT')
+  const timer = setInterval(() => {
+    const handler = process.listeners('SIGINT').find((one) => !others.includes(one))
+    if (handler === undefined || !isDue()) return
+    clearInterval(timer)
+    handler('SIGINT')
+  }, 20)
+  return () => clearInterval(timer)
 }
 
 /** Captures writes to stdout or stderr until `end` is called. */

@@ -81,15 +81,18 @@ const writeConfig = (scenario: Scenario): string => {
 /** The environment in which the system creates a file when a run begins. */
 export const announceStarts = (folder: string) => ({ STARTED_FILE: join(folder, 'started') })
 
-/** Runs a command in this process, or in a child process if the scenario sends Ctrl-C. */
-const execute = async (scenario: Scenario, args: readonly string[]) => {
+/** Runs a command in this process, or in a child process if it is to get a real signal. */
+const execute = async (scenario: Scenario, args: readonly string[], isSignalReal = false) => {
   // A real `bisect` starts new processes for each commit.
   const isIsolated = args[0] === 'bisect' && scenario === scenarios.violation
   if (!scenario.isInterrupted) return commandIn({ cwd, env: queueEnv, isIsolated })(...args)
   const { STARTED_FILE } = announceStarts(cwd)
   rmSync(STARTED_FILE, { force: true })
-  const { child } = startSchism(args, { cwd, env: { STARTED_FILE } })
-  await expect.poll(() => existsSync(STARTED_FILE), { timeout: 300_000 }).toBe(true)
+  const hasStarted = () => existsSync(STARTED_FILE)
+  const env = { ...queueEnv, STARTED_FILE }
+  if (!isSignalReal) return commandIn({ cwd, env, shouldInterrupt: hasStarted })(...args)
+  const { child } = startSchism(args, { cwd, env })
+  await expect.poll(hasStarted, { timeout: 300_000 }).toBe(true)
   child.kill('SIGINT')
   return child
 }
@@ -157,10 +160,13 @@ const prepareFolder = async (): Promise<void> => {
 /** The options that say where the runs execute. An interrupted simulation must have a process of its own, to be killed. */
 type ExecutorOptions = Readonly<Record<'usual' | 'interrupted', readonly string[]>>
 
-/** Defines a test for each cell of the table that `isWanted` accepts. */
+/**
+ * Defines a test for each cell of the table.
+ * @param realSignals the commands that get Ctrl-C as a signal to a process of their own
+ */
 export const testExitCodes = (
   prepare: (cwd: string) => Promise<ExecutorOptions>,
-  isWanted = (_command: string, _scenario: string) => true,
+  realSignals: readonly string[] = [],
 ): void => {
   let executorOptions: ExecutorOptions
 
@@ -170,15 +176,17 @@ export const testExitCodes = (
   })
 
   describe.each(Object.entries(commands))('%s', (name, makeArguments) => {
-    test.each(Object.entries(scenarios).filter(([scenario]) => isWanted(name, scenario)))(
+    test.each(Object.entries(scenarios))(
       'exits with the documented code in the scenario "%s"',
       async (_, scenario) => {
-        const { exitCode, stdout, stderr } = await execute(scenario, [
+        const args = [
           ...(await makeArguments(scenario)),
           name === 'ci' ? '--output' : '--store',
           scenario.store ?? `store-${count++}`,
           ...executorOptions[scenario.isInterrupted ? 'interrupted' : 'usual'],
-        ])
+        ]
+        const isSignalReal = realSignals.includes(name)
+        const { exitCode, stdout, stderr } = await execute(scenario, args, isSignalReal)
         expect(exitCode, `${stdout}\n${stderr}`).toBe(
           name === 'bisect' ? scenario.bisect : scenario.code,
         )

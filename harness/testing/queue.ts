@@ -7,16 +7,13 @@ import { findFreePort } from '../executor/queue/redis.ts'
 
 const SCHISM = join(process.cwd(), pathInPackage('bin/schism.mjs'))
 
-/** A program like `schism` that starts no processes and threads for its runs. */
-export const WITHOUT_ISOLATION = join(import.meta.dirname, 'without-isolation.mjs')
-
 /** The environment that a command needs to talk to the workers of `startQueue`. */
 export const queueEnv = { SCHISM_QUEUE_SECRET: 'shared by the tests of the queue' }
 
 export interface SpawnOptions {
   readonly cwd: string
   readonly env?: Readonly<Record<string, string>>
-  /** Another copy of `bin/schism.mjs`, or `WITHOUT_ISOLATION`. */
+  /** Another copy of `bin/schism.mjs`. */
   readonly bin?: string
 }
 

@@ -3,6 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 
 const HEALTHY_REQUESTS = 20
+const NEVER_CHANGED = new Int32Array(new SharedArrayBuffer(4))
 
 const readMode = ({ mode }) =>
   mode === '@mode' ? readFileSync(new URL('mode', import.meta.url), 'utf8') : mode
@@ -14,6 +15,8 @@ const startNode = (mode, world) => {
   const { storage } = world
   let requests = 0
   const answer = ({ type, key, value }) => {
+    // Such a run only lasts until its signal, and need not keep a processor busy meanwhile.
+    if (process.env.STARTED_FILE) Atomics.wait(NEVER_CHANGED, 0, 0, 1)
     const isLate = ++requests > HEALTHY_REQUESTS
     if (mode === 'die' && isLate) storage.put('dead', true)
     if (storage.get('dead')) return { type: 'error' }

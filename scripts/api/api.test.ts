@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
+import { withoutIsolation } from '../../harness/testing/built.ts'
 import { root } from '../setup.mjs'
 import {
   listExports,
@@ -101,7 +102,8 @@ describe('the examples in docstrings', async () => {
   test('run without errors in plain Node', async () => {
     const plain = examples.filter(({ needs }) => needs === 'node')
     expect(plain.length).toBeGreaterThan(0)
-    expect(await runExamples(project, plain, 150_000), advice).toBeUndefined()
+    const output = await withoutIsolation(() => runExamples(project, plain, 150_000))
+    expect(output, advice).toBeUndefined()
   })
 
   for (const { name } of examples.filter(({ needs }) => needs === 'vitest'))

@@ -16,14 +16,9 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import type { CiRecord } from '../../../results/ci/record.ts'
+import { WITHOUT_ISOLATION } from '../../testing/built.ts'
 import { commandIn } from '../../testing/command.ts'
-import {
-  queueEnv,
-  startQueue,
-  startSchism,
-  type TestQueue,
-  WITHOUT_ISOLATION,
-} from '../../testing/queue.ts'
+import { queueEnv, startQueue, startSchism, type TestQueue } from '../../testing/queue.ts'
 import { findFreePort } from './redis.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -34,11 +29,17 @@ const makeFolder = (name: string): string => {
 }
 const here = { cwd, env: { TMPDIR: makeFolder('tmp') } }
 /** For workers whose runs need not be killed. */
-const cheap = { ...here, bin: WITHOUT_ISOLATION }
+const cheap = { cwd, env: { ...here.env, ...WITHOUT_ISOLATION } }
 const SIM = ['--backend', 'sim', '--jobs', '1', '--allow-code']
 let queue: TestQueue
+/** A second installation of schism, which tests may change. */
+const other = makeFolder('other')
 beforeAll(async () => {
   queue = await startQueue()
+  const filter = (file: string) => !/\/dist\/(node_modules|types)$/.test(file)
+  for (const part of ['bin', 'dist', 'package.json'])
+    cpSync(join(root, part), join(other, part), { recursive: true, filter })
+  symlinkSync(join(root, 'node_modules'), join(other, 'node_modules'))
 })
 afterEach(() => queue.stopWorkers())
 afterAll(async () => {
@@ -112,15 +113,7 @@ test('ci gives the same results, files and exit code with a local queue as witho
 })
 
 test('workers with a different build, a different file or a full disk are reported, and the others do the work', async () => {
-  const [other, stale, full] = ['other', 'stale', 'full'].map(makeFolder) as [
-    string,
-    string,
-    string,
-  ]
-  const filter = (file: string) => !/\/dist\/(node_modules|types)$/.test(file)
-  for (const part of ['bin', 'dist', 'package.json'])
-    cpSync(join(root, part), join(other, part), { recursive: true, filter })
-  symlinkSync(join(root, 'node_modules'), join(other, 'node_modules'))
+  const [stale, full] = [makeFolder('stale'), makeFolder('full')]
   writeFileSync(join(other, 'dist/systems/reference/raft/more.js'), 'export {}')
   for (const folder of [cwd, stale])
     cpSync(join(root, 'harness/testing/simulated-store.mjs'), join(folder, 'store.mjs'))
@@ -151,6 +144,18 @@ test('workers with a different build, a different file or a full disk are report
     await queue.stopWorkers()
     if (hasDisk) await execa('umount', [full])
   }
+})
+
+test('a worker notices that its schism was built again, but only if the code differs', async () => {
+  const file = join(other, 'dist/packed/harness/executor/queue/inputs.js')
+  const { readInputs, describeInputMismatch } = await import(/* @vite-ignore */ file)
+  const inputs = readInputs([])
+  const build = () => appendFileSync(file, '\n')
+  build()
+  expect(describeInputMismatch(inputs)).toBeUndefined()
+  writeFileSync(join(other, 'dist/nemesis/newer.js'), 'export {}')
+  build()
+  expect(describeInputMismatch(inputs)).toMatch(/changed on the disk/)
 })
 
 test('a run that times out is an error, and the next run still executes', async () => {
