@@ -3,6 +3,7 @@ import { relative } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { withForwardSlashes } from './results/platform.ts'
+import { useBuiltModulesPlugin } from './scripts/suite/built-modules.ts'
 import { estimateSeconds } from './scripts/suite/durations.ts'
 import { replaceExportGettersPlugin } from './scripts/suite/plain-exports.ts'
 import { ShortReporter } from './scripts/suite/reporter.ts'
@@ -52,9 +53,23 @@ const expect = { poll: { timeout: 30_000 } }
 
 const setupFiles = ['./scripts/suite/set-up.ts']
 
+/** `npm test` has just built schism. A direct call of vitest tests the sources, because the build may be old. */
+const plugins = [
+  replaceExportGettersPlugin,
+  ...(process.env.SCHISM_IS_BUILT ? [useBuiltModulesPlugin] : []),
+]
+
+/** A process that runs hundreds of files should keep its compiled code, and collect its garbage seldom and on one core. */
+const execArgv = [
+  '--no-flush-bytecode',
+  '--min-semi-space-size=48',
+  '--max-semi-space-size=48',
+  '--single-threaded-gc',
+]
+
 /** The tests of `npm test`. */
 const unit = {
-  plugins: [replaceExportGettersPlugin],
+  plugins,
   test: {
     name: 'unit',
     setupFiles,
@@ -65,6 +80,7 @@ const unit = {
     isolate: false,
     // Each further process would load and compile schism once more.
     maxWorkers: availableParallelism(),
+    execArgv,
     server,
     env,
     // The slowest tests take a minute on a quiet machine, and several on a busy one.

@@ -205,7 +205,9 @@ const generateBuiltInImports = ({ checkers, models }: Catalog): string => {
   const table = (name: string, kind: 'checkers' | 'models', names: Iterable<string>) => [
     `export const ${name} = {`,
     ...[...names].map((name) => {
-      const file = relative(join(folder, '../harness/judge'), findPlugInFile(kind, name)!)
+      // Under `npm test`, the catalog is the built one.
+      const source = findPlugInFile(kind, name)!.replace(/dist\/(checkers\/.*)\.js$/, '$1.ts')
+      const file = relative(join(folder, '../harness/judge'), source)
       return `  '${name}': () => import('${file}'),`
     }),
     '}',

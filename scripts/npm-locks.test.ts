@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { NPM_LOCKS, type NpmLock } from '../harness/base/npm.ts'
 import { listNeededLocks } from './npm-locks.ts'
+import { root } from './setup.mjs'
 
 const files = readdirSync(NPM_LOCKS)
 
@@ -11,8 +12,11 @@ test('all packages that schism installs on first use have a lock file (scripts/p
 })
 
 test('each lock file has a SHA-512 for every package, and names no registry', () => {
-  for (const file of [...files, '../package-lock.json']) {
-    const { packages }: NpmLock = JSON.parse(readFileSync(join(NPM_LOCKS, file), 'utf8'))
+  for (const file of [
+    ...files.map((name) => join(NPM_LOCKS, name)),
+    join(root, 'package-lock.json'),
+  ]) {
+    const { packages }: NpmLock = JSON.parse(readFileSync(file, 'utf8'))
     for (const [path, entry] of Object.entries(packages)) {
       expect(entry, `${file}: ${path}`).not.toHaveProperty('resolved')
       if (path !== '') expect(entry.integrity, `${file}: ${path}`).toMatch(/^sha512-/)

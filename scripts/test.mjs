@@ -25,5 +25,6 @@ if (changed !== undefined) {
   args.push('--passWithNoTests', ...files)
 }
 // Vitest would also send colours into a pipe.
-const env = process.stdout.isTTY || process.env.FORCE_COLOR ? {} : { NO_COLOR: '1' }
+const colours = process.stdout.isTTY || process.env.FORCE_COLOR ? {} : { NO_COLOR: '1' }
+const env = { ...colours, SCHISM_IS_BUILT: 'true' }
 run(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...args], { env })

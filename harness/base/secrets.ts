@@ -83,6 +83,12 @@ export const addSecret = (value: string): void => {
   pattern = undefined
 }
 
+/** For tests, which share a process. */
+export const forgetSecrets = (): void => {
+  known.clear()
+  spellings.clear()
+}
+
 /** Whether this is a word of a known secret. The summary of a request keeps only words, so it could leak a secret in parts. */
 export const isPartOfSecret = (word: string): boolean =>
   [...spellings].some((spelling) => spelling.split(/[^\w-]+/).includes(word))

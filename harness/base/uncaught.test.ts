@@ -6,6 +6,8 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { Loopback } from '../testing/loopback.ts'
 import { startSchism } from '../testing/queue.ts'
+import { findPlugInFile } from './catalog.ts'
+import { toRunningFile } from './packed.ts'
 import { classifyUncaught } from './uncaught.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-uncaught-'))
@@ -58,7 +60,7 @@ test('an unhandled rejection in a process of a hunt fails its run', async () => 
 })
 
 test.each([
-  ['own code', `at run (${import.meta.dirname}/clock.ts:1:2)`, 'bug'],
+  ['own code', `at run (${toRunningFile(findPlugInFile('faults', 'kill')!)}:1:2)`, 'bug'],
   [
     'a package',
     `at parse (${import.meta.dirname}/../../node_modules/pg/a.js:1:2)`,

@@ -52,11 +52,11 @@ test('importing the entry points of the package loads no database driver', () =>
 test('each system and each client imports at most one database driver', () => {
   const imported = (['systems', 'protocols'] as const).flatMap((kind) =>
     listPlugInNames(kind).map((name) => {
-      const source = relative(root, findPlugInFile(kind, name)!)
-      return { source, drivers: listImported(join(packed, source.replace(/\.ts$/, '.js'))) }
+      const module = relative(root, findPlugInFile(kind, name)!).replaceAll(/^dist\/|\..s$/g, '')
+      return { module, drivers: listImported(join(packed, `${module}.js`)) }
     }),
   )
-  expect(imported).toContainEqual({ source: 'systems/nats/index.ts', drivers: ['nats'] })
+  expect(imported).toContainEqual({ module: 'systems/nats/index', drivers: ['nats'] })
   expect(imported.filter((one) => one.drivers.length > 1)).toEqual([])
 })
 

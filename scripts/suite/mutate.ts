@@ -69,7 +69,7 @@ const findFailure = async (folder: string, { test, title = '' }: Mutation, activ
       cwd: folder,
       preferLocal: true,
       reject: false,
-      env: { SCHISM_MUTATION: active, SCHISM_SEED: '1' },
+      env: { SCHISM_MUTATION: active, SCHISM_SEED: '1', SCHISM_IS_BUILT: 'true' },
     },
   )
   const [file] = JSON.parse(readFileSync(report, 'utf8')).testResults

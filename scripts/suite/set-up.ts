@@ -2,7 +2,11 @@
 import fc from 'fast-check'
 import { expect } from 'vitest'
 import { delayOptimization } from '../../harness/base/compiler.ts'
+import { forgetSecrets } from '../../harness/base/secrets.ts'
 import { chooseSeed } from './seed.ts'
 
 delayOptimization()
+forgetSecrets()
+// Forked processes would inherit the flags that suit this long-lived one.
+process.execArgv = []
 fc.configureGlobal({ seed: chooseSeed(expect.getState().testPath!) })

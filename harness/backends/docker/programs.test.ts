@@ -11,7 +11,8 @@ const programs = files.filter((file) => /\.(pl|sh)$/.test(file))
 it.each(programs)('%s is valid Perl or shell, and starts with a comment', (file) => {
   const [command, argv] = file.endsWith('.pl') ? ['perl', ['-c']] : ['sh', ['-n']]
   execFileSync(command, [...argv, join(import.meta.dirname, file)], { stdio: 'pipe' })
-  expect(buildProgramCommand(file)[2]).toMatch(/^# /)
+  // The build has no programs of tests.
+  if (!file.startsWith('testing/')) expect(buildProgramCommand(file)[2]).toMatch(/^# /)
 })
 
 it("the clock fault finds only a container's own processes, even if some cgroup hierarchies contain the whole host", () =>
