@@ -3,7 +3,13 @@
  * of the failed tests. In `.ci/run`, a skipped test fails the run, unless it lacks an optional toolchain.
  */
 import { relative } from 'node:path'
-import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node'
+import {
+  DefaultReporter,
+  type TestCase,
+  type TestModule,
+  type TestModuleState,
+  type TestSpecification,
+} from 'vitest/node'
 import { withForwardSlashes } from '../../results/platform.ts'
 import { root } from '../setup.mjs'
 import {
@@ -85,6 +91,11 @@ export class ShortReporter extends DefaultReporter {
     this.log(
       `   to repeat: SCHISM_SEED=${chooseSeed(module.moduleId)} npm test -- ${file}${project}`,
     )
+  }
+
+  /** The default lists every test of a failed file. */
+  protected override printTestCase(state: TestModuleState, test: TestCase): void {
+    if (test.result().state === 'failed') super.printTestCase(state, test)
   }
 
   /** Adds the tools whose projects the command line left out, as `npm test` does. */
