@@ -29,7 +29,12 @@ const run = (command: string, ...args: string[]) =>
 
 test('the examples compile under strict TypeScript', async () => {
   const options = '--strict --noEmit --skipLibCheck --module nodenext --target es2022'.split(' ')
-  const { all, exitCode } = await run('tsc', ...options, ...examples.map(([, name]) => name!))
+  const { all, exitCode } = await run(
+    'tsc',
+    '--singleThreaded',
+    ...options,
+    ...examples.map(([, name]) => name!),
+  )
   expect([all, exitCode]).toEqual(['', 0])
 })
 

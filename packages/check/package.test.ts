@@ -58,7 +58,7 @@ test('the examples of the README compile and run, and the types need no other pa
   }
   const nodeTypes = { types: ['node'], typeRoots: [installed('@types')] }
   write('tsconfig.json', JSON.stringify({ compilerOptions: { ...compilerOptions, ...nodeTypes } }))
-  await run(installed('.bin/tsc'))
+  await run(installed('.bin/tsc'), ['--singleThreaded'])
   for (const nth of examples.keys()) await run(process.execPath, [`example${nth}.mjs`])
 })
 

@@ -79,7 +79,7 @@ export const compileProject = async (
   }
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
   const tsc = join(root, 'node_modules/.bin/tsc')
-  const { all } = await execa(tsc, ['--pretty', 'false'], {
+  const { all } = await execa(tsc, ['--pretty', 'false', '--singleThreaded'], {
     cwd: project,
     reject: false,
     all: true,
