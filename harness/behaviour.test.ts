@@ -83,7 +83,7 @@ const commands = [
   'replay findings/raft/RA3 --bug none',
   'replay findings/raft/RA3 --expect violation',
   'hunt raft --seeds 3 --time-limit 2',
-  'hunt raft --bug RA4 --seeds 1..50 --time-limit 2 --rate 50 --jobs 1 --shrink-runs 3',
+  'hunt raft --bug RA4 -w register -f partition --nodes 3 --time-limit 2 --rate 20 --jobs 1 --shrink-runs 3',
   'hunt raft --bug no-such-bug',
   'show',
   'runs',

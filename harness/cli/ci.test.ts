@@ -180,7 +180,7 @@ test('shards are merged, and a missing one is an error', async () => {
 
 test('Ctrl-C keeps the results so far, writes the reports and returns 130', async () => {
   const config = configOf('long.json', { runs: [{ ...runs.valid, seeds: 200 }] })
-  const args = ['ci', config, '--output', 'interrupted', '--events']
+  const args = ['ci', config, '--output', 'interrupted', '--events', '--jobs', '1']
   const running = execa('node', [bin, ...args], {
     reject: false,
     cwd: folder,

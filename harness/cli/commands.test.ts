@@ -101,7 +101,7 @@ describe('--json prints a document that matches its schema', () => {
 
   test('for a hunt that finds a violation', async () => {
     const args =
-      '--bug RA4 -w register --nodes 3 --rate 50 --time-limit 2 --shrink-runs 3 --jobs 1 --keep findings'.split(
+      '--bug RA4 -w register -f partition --nodes 3 --rate 20 --time-limit 2 --shrink-runs 3 --jobs 1 --keep findings'.split(
         ' ',
       )
     const { exitCode, stdout } = await schism('hunt', 'raft', ...args, '--json')

@@ -27,7 +27,7 @@ const changed = (name: string, changes: object): string => {
 let document: Record<string, unknown>
 beforeAll(async () => {
   const hunt =
-    'hunt raft --bug RA3 -w register -f partition --jobs 1 --shrink-runs 300 --keep findings --json'
+    'hunt raft --bug RA3 -w register -f partition --seed 5 --jobs 1 --shrink-runs 300 --keep findings --json'
   const { exitCode, stdout } = await schism(...hunt.split(' '), '--expect', 'violation:stale-read')
   expect(exitCode).toBe(0)
   document = JSON.parse(stdout)

@@ -1,5 +1,5 @@
 /** Programs and servers that crash, hang or answer garbage, from the command line to the stored verdict. */
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +12,9 @@ import { Loopback } from '../testing/loopback.ts'
 const cwd = mkdtempSync(join(tmpdir(), 'schism-misbehaviour-'))
 const latest = join(cwd, 'results/runs/latest')
 const schism = commandIn({ cwd })
-const node = join(import.meta.dirname, '../testing/lin-kv-node.mjs')
+/** A run reads the sources in the project of its program, so this one is not in the repository. */
+const node = join(cwd, 'lin-kv-node.mjs')
+cpSync(join(import.meta.dirname, '../testing/lin-kv-node.mjs'), node)
 const short = '--time-limit 1 --rate 100 --seed 1 --operation-timeout 1 --recovery-timeout 2'.split(
   ' ',
 )

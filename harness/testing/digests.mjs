@@ -17,7 +17,6 @@ const TIME_LIMIT_S = 2
 delayOptimization()
 const catalog = await loadCatalog()
 const names = [...catalog.systems.keys()]
-const digests = {}
 const parts = []
 
 const watch = (name, part) => {
@@ -44,16 +43,25 @@ const simulate = async (system) => {
   const { history, executed, verdict } = await runInMemory(run, watchCatalog(system))
   const events = [...history]
   const text = JSON.stringify([events, executed.executed, { ...verdict, input: '' }])
-  digests[system] = createHash('sha256').update(text).digest('hex')
   // An event that the log or a client has kept shares its value with the history.
   const { value } = events.findLast((event) => event.value instanceof Object)
   for (const [name, part] of Object.entries({ run, history, executed, verdict, value }))
     watch(`${system}: the ${name}`, part)
+  return createHash('sha256').update(text).digest('hex')
 }
 
-for (const system of process.argv.slice(2)) await simulate(system)
-// A weak reference holds its target until the end of the turn.
-await setImmediate()
-globalThis.gc()
-const kept = new Set(parts.flatMap(([name, part]) => (part.deref() === undefined ? [] : [name])))
-console.log(JSON.stringify({ digests, kept: [...kept] }))
+/** Simulates one run of each system, in this order, and returns their digests by system. */
+export const computeDigests = async (systems) => {
+  const digests = {}
+  for (const system of systems) digests[system] = await simulate(system)
+  return digests
+}
+
+if (process.argv[1] === import.meta.filename) {
+  const digests = await computeDigests(process.argv.slice(2))
+  // A weak reference holds its target until the end of the turn.
+  await setImmediate()
+  globalThis.gc()
+  const kept = parts.flatMap(([name, part]) => (part.deref() === undefined ? [] : [name]))
+  console.log(JSON.stringify({ digests, kept: [...new Set(kept)] }))
+}

@@ -107,6 +107,15 @@ const SEEDS: Readonly<Record<string, number>> = {
   'program lin-kv: ordered-sequential against sequential': 2,
   'program lin-kv: sequential against causal': 2,
   'program lin-kv: consistent-prefix against eventual': 2,
+  'program txn-list-append: read-atomic against monotonic-atomic-view': 6,
+  'program txn-list-append: monotonic-atomic-view against read-committed': 4,
+  'program txn-rw-register: strict-serializable against strong-snapshot-isolation': 4,
+  'program txn-rw-register: strong-session-serializable against strong-session-snapshot-isolation': 3,
+  'program txn-rw-register: serializable against snapshot-isolation': 8,
+  'program txn-rw-register: strong-session-snapshot-isolation against causal': 2,
+  'program txn-rw-register: snapshot-isolation against parallel-snapshot-isolation': 14,
+  'program txn-rw-register: parallel-snapshot-isolation against read-atomic': 2,
+  'program txn-rw-register: read-committed against read-uncommitted': 2,
 }
 
 const planAt = (workload: Workload, claimed: string, seed: number) =>
@@ -137,7 +146,8 @@ const recordHistory = async (
   }
   // Every fourth seed leaves longer gaps between calls, so that some calls do not overlap and real-time order matters.
   const gapMs = seed % 4 === 3 ? 10 : 4
-  const runMs = ['list-append', 'rw-register'].includes(workload.client) ? TRANSACTIONS_MS : RUN_MS
+  const isTransactional = [listStores, rowStores].some((all) => Object.values(all).includes(store))
+  const runMs = isTransactional ? TRANSACTIONS_MS : RUN_MS
   const main = timeLimit(milliseconds(runMs), stagger(milliseconds(gapMs), stream(seed), generator))
   const history = await simulate<Call>({
     threads: THREADS,

@@ -1,6 +1,7 @@
 /** The crash states that the faults list for a recorded run, tried one by one on a small store. */
 
-import { existsSync, readFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import crashAtCall from '../../../nemesis/crash-at-call.ts'
@@ -16,9 +17,14 @@ import { locatePython } from '../../testing/toolchains.ts'
 const runner = await createJobRunner()
 afterAll(() => runner.close())
 
+/** A run reads the sources in the project of its program, so these are not in the repository. */
+const programs = mkdtempSync(join(tmpdir(), 'schism-stores-'))
+for (const name of ['paged-kv.py', 'durable-kv.py'])
+  cpSync(join(import.meta.dirname, 'testing', name), join(programs, name))
+
 /** A mode is the argument of paged-kv.py, or another script with its argument. */
 const toProgram = (mode: string): string =>
-  `${locatePython()} -S '${import.meta.dirname}'/testing/${mode.includes('.py') ? mode : `paged-kv.py ${mode}`}`
+  `${locatePython()} -S '${programs}'/${mode.includes('.py') ? mode : `paged-kv.py ${mode}`}`
 const topology = { members: [{ name: 'n0', role: 'node', serves: true }], hasPrimaries: false }
 const UNTIL_S = 3
 const calls = [

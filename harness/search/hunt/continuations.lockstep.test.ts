@@ -1,5 +1,7 @@
 /** The continuations of a rare moment, on a small store that compacts its log. */
 
+import { cpSync, mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import type { RunRecord } from '../../../results/run.ts'
@@ -19,6 +21,10 @@ import type { Hunt } from './draw.ts'
 const runner = await createJobRunner()
 afterAll(() => runner.close())
 
+/** A run reads the sources in the project of its program, so this one is not in the repository. */
+const script = join(mkdtempSync(join(tmpdir(), 'schism-store-')), 'compacting-kv.py')
+cpSync(join(import.meta.dirname, 'testing/compacting-kv.py'), script)
+
 const { signal } = new AbortController()
 const execute = (run: RunRecord): Promise<RunResult> =>
   withTempFolder((store) =>
@@ -30,7 +36,7 @@ const execute = (run: RunRecord): Promise<RunResult> =>
 
 /** Shows a hunt one run without faults, again and again, until it has continued a moment of that run. */
 const continueMoment = async (mode: string) => {
-  const program = `${locatePython()} -S '${join(import.meta.dirname, 'testing/compacting-kv.py')}' ${mode}`
+  const program = `${locatePython()} -S '${script}' ${mode}`
   const userSystem = { program, workload: 'lin-kv' }
   const target = await loadSystem({ system: 'compacting-kv.py', userSystem })
   const { spec, catalog } = target

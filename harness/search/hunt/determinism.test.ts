@@ -13,20 +13,18 @@ interface Simulations {
   readonly kept: readonly string[]
 }
 
-const simulate = async (systems: readonly string[]): Promise<Simulations> => {
-  const script = join(import.meta.dirname, '../../testing/digests.mjs')
-  return JSON.parse((await execa('node', ['--expose-gc', script, ...systems])).stdout)
-}
+const script = join(import.meta.dirname, '../../testing/digests.mjs')
 
 let first: Simulations
 beforeAll(async () => {
-  first = await simulate(simulated)
+  first = JSON.parse((await execa('node', ['--expose-gc', script, ...simulated])).stdout)
 })
 
-// The reverse order exposes state that leaks between runs.
+// The reverse order, in a process that has run other tests before, exposes state that leaks between runs.
 test('every simulated system gives the same run in another process, with the runs in reverse order', async () => {
   expect(new Set(Object.values(first.digests)).size).toBe(simulated.length)
-  expect((await simulate(simulated.toReversed())).digests).toEqual(first.digests)
+  const { computeDigests } = await import(/* @vite-ignore */ script)
+  expect(await computeDigests(simulated.toReversed())).toEqual(first.digests)
 })
 
 test('no part of a run stays in memory', () => {

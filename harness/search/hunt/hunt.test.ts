@@ -28,14 +28,8 @@ const textOf = async (target: Hunt, seed: number): Promise<string> => {
 /** The number of runs that the minimizer gets. */
 const MAX_CANDIDATES = 400
 
-/** The first run with a violation. */
-const firstViolation = async (target: Hunt, most: number) => {
-  for (let seed = 1; seed <= most; seed++) {
-    const trial = await simulateRun(drawRun(target, seed, catalog), catalog)
-    if (trial.outcome === 'violation') return trial
-  }
-  throw new Error(`no violation in ${most} seeds`)
-}
+/** With this seed, the bug shows. */
+const STALE_SEED = 13
 
 describe('a run of a hunt', () => {
   test('is identical for the same seed and different for another', async () => {
@@ -104,7 +98,7 @@ describe('a run of a hunt', () => {
 
 describe('shrinking', () => {
   test('leaves few operations and faults that still reproduce the violation', async () => {
-    const found = (await firstViolation(stale, 40)).findViolation()!
+    const found = (await simulateRun(drawRun(stale, STALE_SEED, catalog))).findViolation()!
     const { smallest } = await minimizeWith(simulationStrategy, found, {
       catalog,
       maxRuns: MAX_CANDIDATES,

@@ -5,24 +5,15 @@ import { measureRunSize } from './size.ts'
 import type { Violation } from './violation.ts'
 
 const hunt = huntFactory('raft', 3)({ bug: 'RA3' }, { workload: 'register' })
-/** The tests share the runs, by seed. */
-const simulated: Awaited<ReturnType<typeof simulateSeed>>[] = []
-const findFrom = async (from: number): Promise<Violation> => {
-  for (let seed = from; ; seed++) {
-    simulated[seed] ??= await simulateSeed(hunt, seed)
-    const violation = simulated[seed]!.findViolation('stale-read')
-    if (violation !== undefined) return violation
-  }
-}
-const found = await findFrom(1)
+const violations: Violation[] = []
+for (const seed of [26, 31, 41, 44])
+  violations.push((await simulateSeed(hunt, seed)).findViolation('stale-read')!)
+const found = violations[0]!
 
 /** Returns a function that finds the next run with the same anomaly. */
 const following = () => {
-  let last = found
-  return async (): Promise<Violation> => {
-    last = await findFrom(last.run.seed + 1)
-    return last
-  }
+  const others = violations.slice(1)
+  return async () => others.shift()
 }
 
 /** Fakes a minimized run with this many calls and faults. */

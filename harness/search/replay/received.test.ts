@@ -22,7 +22,7 @@ const root = mkdtempSync(join(tmpdir(), 'schism-received-'))
 afterAll(() => rmSync(root, { recursive: true }))
 const finding = join(import.meta.dirname, '../../../corpus/findings/raft/RA3')
 const RAFT = JSON.stringify(
-  join(import.meta.dirname, '../../../dist/systems/reference/raft/index.js'),
+  join(import.meta.dirname, '../../../dist/packed/systems/reference/raft/index.js'),
 )
 const stored = join(root, 'results/runs/latest')
 
@@ -215,7 +215,9 @@ test("a tampered text option of the user's system needs trust, like code", async
 
 test("a tampered text option of the user's workload needs trust, even if run.json renames the workload", async () => {
   const { schism, write, edit, read } = makeProject()
-  const register = JSON.stringify(join(import.meta.dirname, '../../../dist/workloads/register.js'))
+  const register = JSON.stringify(
+    join(import.meta.dirname, '../../../dist/packed/workloads/register.js'),
+  )
   const options = "{ ...base.options, token: { type: 'text', summary: 'a', default: 'none' } }"
   write('mine.mjs', `import base from ${register}\nexport default { ...base, options: ${options} }`)
   await schism('test raft --backend sim -w ./mine.mjs --time-limit 3 --rate 30 -o token=Mark-55abc')

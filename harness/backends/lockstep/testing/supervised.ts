@@ -20,7 +20,7 @@ const ENV = { PATH: '/usr/local/bin:/usr/bin:/bin', LD_PRELOAD: '/dev/.preload.s
 
 /** On arm64, the AddressSanitizer of GCC 12 is slow to start and to end: it adds 17 s to each run in an emulator. */
 export const listSanitizers = (processor: string): readonly string[] => [
-  '-g',
+  '-g1',
   // Optimizing the instrumented code would take longer than all tests that run it.
   '-O0',
   processor === 'arm64' ? '-fsanitize=undefined' : '-fsanitize=address,undefined',
