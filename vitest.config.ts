@@ -59,8 +59,10 @@ const plugins = [
   ...(process.env.SCHISM_IS_BUILT ? [useBuiltModulesPlugin] : []),
 ]
 
-/** A process that runs hundreds of files should keep its compiled code, and collect its garbage seldom and on one core. */
+/** A process that runs hundreds of files should compile cheaply, keep its code, and collect its garbage seldom and on one core. */
 const execArgv = [
+  '--always-sparkplug',
+  '--max-inlined-bytecode-size-cumulative=250',
   '--no-flush-bytecode',
   '--min-semi-space-size=48',
   '--max-semi-space-size=48',
