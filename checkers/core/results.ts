@@ -56,3 +56,9 @@ export const requireAcknowledgements = (
 /** Returns the error message for a delete that has an argument. Models reject it, because it may be a key or a condition. */
 export const describeDeleteArgument = (value: unknown): string =>
   `delete of ${show(primitive(value))}: expected no value`
+
+/** Returns the error message for a compare-and-set whose value is no pair. A further item is often a key, and must not be dropped. */
+export const describeMalformedCas = (value: unknown): string => {
+  const hint = Array.isArray(value) && value.length === 3 ? ', or [key [from to]] with a key' : ''
+  return `cas of ${JSON.stringify(value) ?? 'nothing'}: expected [from, to]${hint}`
+}

@@ -15,6 +15,7 @@ import {
 } from '../core/model.ts'
 import {
   describeDeleteArgument,
+  describeMalformedCas,
   describeUnexpectedResult,
   isCasAcknowledgement,
   requireAcknowledgement,
@@ -68,16 +69,16 @@ const readOperation = (
     throw new UnsupportedOperationError(
       `f ${JSON.stringify(f)}: expected read, write, cas or delete`,
     )
-  if (!Array.isArray(value) || value.length < 2)
-    throw new UnsupportedOperationError(
-      `cas of ${JSON.stringify(value) ?? 'nothing'}: expected [from, to]`,
-    )
+  if (!Array.isArray(value) || value.length !== 2)
+    throw new UnsupportedOperationError(describeMalformedCas(value))
   const pair: Pair = [primitive(value[0]), primitive(value[1])]
   if (outcome === 'ok' && !isCasAcknowledgement(value, result))
     throw new UnsupportedOperationError(describeUnexpectedResult(f, value, result))
   if (outcome !== 'fail') return { f: 'cas', from: pair[0], to: pair[1] }
   if (recorded.error || failedCas === 'drop') return undefined
-  return Array.isArray(result) && result.length >= 3
+  if (Array.isArray(result) && result.length > 3)
+    throw new UnsupportedOperationError(describeMalformedCas(result))
+  return Array.isArray(result) && result.length === 3
     ? { f: 'read', value: primitive(result[2]), failedCas: pair }
     : { f: 'differs', from: pair[0], failedCas: pair }
 }

@@ -289,7 +289,14 @@ const withInvocations = (completions: readonly HeldEvent[]): readonly HeldEvent[
   })
   const invocation = ({ event, line }: HeldEvent, time: number | undefined): HeldEvent => {
     const { error: _, time: __, servedBy: ___, ...rest } = event
-    return { event: { ...rest, type: 'invoke', ...(time !== undefined && { time }) }, line }
+    const { f, type, value } = event
+    // The third item of a completed compare-and-set is the value that it saw.
+    const hasSeen = f === 'cas' && type !== 'info' && Array.isArray(value) && value.length === 3
+    const asked = hasSeen && { value: value.slice(0, 2) }
+    return {
+      event: { ...rest, ...asked, type: 'invoke', ...(time !== undefined && { time }) },
+      line,
+    }
   }
   const first = clients.filter((one) => next.get(one.event.process) === one)
   const start = clients[0]?.event.time

@@ -18,7 +18,11 @@ import {
 } from '../../core/history/history.ts'
 import { getOwnValue } from '../../core/maps.ts'
 import { type RegisterSettings, UnsupportedOperationError } from '../../core/model.ts'
-import { describeDeleteArgument, requireAcknowledgements } from '../../core/results.ts'
+import {
+  describeDeleteArgument,
+  describeMalformedCas,
+  requireAcknowledgements,
+} from '../../core/results.ts'
 import { NEVER } from '../part.ts'
 import { VersionTable } from './versions.ts'
 
@@ -98,10 +102,11 @@ export const toRegisterColumns = (
       wrote = versions.at(key, value, position)
     } else {
       if (kind !== CAS || !settings.cas) throw unsupportedOperation(history, position, settings)
-      if (value.listLength(position) < 2) throw malformedCas(history, position)
+      if (value.listLength(position) !== 2) throw malformedCas(history, position)
       if (outcome === FAIL) {
         if (settings.failedCas === 'drop' || history.error(completion) !== undefined) continue
-        if (value.listLength(completion) >= 3) saw = versions.element(key, value, completion, 2)
+        if (value.listLength(completion) > 3) throw malformedCas(history, completion)
+        if (value.listLength(completion) === 3) saw = versions.element(key, value, completion, 2)
         else differs.set(size, versions.element(key, value, position, 0))
       } else {
         saw = versions.element(key, value, position, 0)
@@ -162,8 +167,7 @@ const malformedCas = (
   position: number,
 ): UnsupportedOperationError =>
   new UnsupportedOperationError(
-    `operation ${index[position]}: cas of ${JSON.stringify(value.at(position)) ?? 'nothing'}: ` +
-      'expected [from, to]',
+    `operation ${index[position]}: ${describeMalformedCas(value.at(position))}`,
   )
 
 const unsupportedOperation = (
