@@ -6,13 +6,14 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MESSAGE_LOG, PCAP_FILE } from '../../../../results/report/message-lines.ts'
+import { workerPool } from '../../../base/worker-pool.ts'
 import type { RunningCluster } from '../../cluster.ts'
 import { formatMessageLine } from '../../shared/message-log.ts'
 import type { EventFields } from '../protocol.ts'
 import type { Supervisor } from '../supervisor.ts'
-import { maskBytes } from './masking.ts'
+import type { DecodedTraffic } from './decode-worker.ts'
+import { maskBytes, maskPackets } from './masking.ts'
 import type { Packet } from './packet.ts'
-import { formatPcap } from './pcap.ts'
 import { toPrintableText } from './readable.ts'
 
 type DiskCall = EventFields<'disk_call'> & { readonly at: number }
@@ -21,6 +22,10 @@ type DiskCall = EventFields<'disk_call'> & { readonly at: number }
 const MAX_BYTES = 2 ** 27
 /** About what the objects of one event take. */
 const EVENT_BYTES = 300
+
+/** The limits for decoding. They suffice for a full capture on a busy host. */
+const DECODER = { threads: 1, memoryBytes: 2 ** 30 }
+const DECODE_MS = 120_000
 
 const describeDiskCall = ({ action, file, detail, bytes }: DiskCall): string => {
   const name = file || (action === 'sync' ? 'all files' : 'the data folder')
@@ -69,8 +74,7 @@ export class Capture {
 
   private async save(folder: string, names: readonly string[]): Promise<void> {
     await mkdir(folder, { recursive: true })
-    const { readPackets } = await import('./protocols.ts')
-    const { packets, described } = readPackets(this.packets)
+    const { described = [], pcap, failure } = await this.decode()
     const path = join(folder, MESSAGE_LOG)
     // schism routes the messages of a Maelstrom program itself, and has already logged them.
     const routed = existsSync(path) ? (await readFile(path, 'utf8')).split(/(?<=\n)/) : []
@@ -80,6 +84,7 @@ export class Capture {
       ...this.diskCalls.map((call) =>
         formatMessageLine(call.at, `${names[call.node]} : disk ${describeDiskCall(call)}`),
       ),
+      ...(failure === undefined ? [] : [formatMessageLine(0, `schism : note ${failure}`)]),
       ...(this.fullAt === undefined
         ? []
         : [formatMessageLine(this.fullAt, 'schism : note the capture is full and ends here')]),
@@ -87,12 +92,34 @@ export class Capture {
     const timed = lines.map((line) => ({ line, seconds: Number.parseFloat(line) }))
     timed.sort((a, b) => a.seconds - b.seconds)
     await writeFile(path, timed.map(({ line }) => line).join(''))
-    if (packets.length > 0) await writeFile(join(folder, PCAP_FILE), formatPcap(packets))
+    if (pcap !== undefined) await writeFile(join(folder, PCAP_FILE), pcap)
+  }
+
+  /** Traffic that could not be decoded is left out, because some secrets are found only by decoding. */
+  private async decode(): Promise<Partial<DecodedTraffic> & { readonly failure?: string }> {
+    if (this.packets.length === 0) return {}
+    const file = new URL('./decode-worker.js', import.meta.url)
+    const pool = workerPool<readonly Packet[], DecodedTraffic>(file, DECODER)
+    const signal = AbortSignal.timeout(DECODE_MS)
+    try {
+      return await pool.run(maskPackets(this.packets), { signal })
+    } catch (error) {
+      const isOutOfMemory = Object(error).code === 'ERR_WORKER_OUT_OF_MEMORY'
+      if (!isOutOfMemory && !signal.aborted) throw error
+      const limit = isOutOfMemory ? 'memory' : 'time'
+      return { failure: `the packets are left out, because decoding them took too much ${limit}` }
+    } finally {
+      await pool.destroy()
+    }
   }
 }
 
 /** A lost packet is listed at the time at which it was sent, because TCP may give it up only minutes later. */
-const formatPacket = (packet: Packet, text: string, names: readonly string[]): string => {
+const formatPacket = (
+  packet: Omit<Packet, 'bytes'>,
+  text: string,
+  names: readonly string[],
+): string => {
   const { connection, isFromOpener, from, to, at, sentAt, loss } = packet
   const fate = loss || `${((at - sentAt) / 1e6).toFixed(3)} ms`
   const way = `${names[from]} ${loss ? '-x' : '->'} ${names[to]}`

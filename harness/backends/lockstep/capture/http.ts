@@ -30,8 +30,11 @@ export const http: Protocol = {
       return statusCode >= 200 && methods.shift() === 'HEAD' ? SKIP_BODY : undefined
     }
     const toReader = (parser: typeof requests) => {
-      parser[HTTPParser.kOnBody] = (chunk, start, length) =>
+      parser[HTTPParser.kOnBody] = (chunk, start, length) => {
+        // With a negative length, the parser would read the same bytes for ever.
+        if (!Number.isInteger(length) || length < 0) throw new Error('expected a length')
         say(toPrintableText(chunk.subarray(start, start + length)))
+      }
       const readFrames = createFrameReader(say)
       return (bytes: Buffer): void => {
         const parsed = isWebSocket ? 0 : parser.execute(bytes)

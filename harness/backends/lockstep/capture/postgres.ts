@@ -56,9 +56,21 @@ const findParameterColumns = (sql: string): readonly (string | undefined)[] => {
 
 const toLine = (sql = ''): string => sql.replaceAll(/\s+/g, ' ').trim()
 
+/** The parser trusts its server. If an error lacks its last zero, it would read beyond the end for ever. */
+const createStrictParser = (): Parser => {
+  const parser = new Parser()
+  const { reader } = Object(parser)
+  const readString = reader.string.bind(reader)
+  reader.string = (length: number): string => {
+    if (reader.offset + length > reader.buffer.length) throw new Error('expected more bytes')
+    return readString(length)
+  }
+  return parser
+}
+
 class Session {
   private readonly statements = new Map<string, string>()
-  private readonly answers = new Parser()
+  private readonly answers = createStrictParser()
   private columns: readonly string[] = []
   /** The client's bytes that are not yet a whole message. */
   private open = Buffer.alloc(0)

@@ -1,11 +1,19 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { serialize } from 'pg-protocol'
 import { describe, expect, test } from 'vitest'
+import { propertyRuns } from '../../../../checkers/testing/runs.ts'
+import { MESSAGE_LOG, PCAP_FILE } from '../../../../results/report/message-lines.ts'
 import { addSecret } from '../../../base/secrets.ts'
+import { withTempFolder } from '../../../base/temp-folder.ts'
+import { importBuilt } from '../../../testing/built.ts'
+import { mutatedText } from '../../../testing/mutations.ts'
 import { maskBytes, maskPackets } from './masking.ts'
 import type { Packet } from './packet.ts'
 import { formatPcap } from './pcap.ts'
-import { readPackets } from './protocols.ts'
+import { decodePackets } from './protocols.ts'
 
 type Part = readonly [way: '>' | '<', bytes: string | Buffer]
 
@@ -20,6 +28,8 @@ const toPacket = ([way, bytes]: Part): Packet => ({
     : { from: 1, fromPort: 80, to: 0, toPort: 40_000 }),
   bytes: Buffer.from(bytes),
 })
+
+const readPackets = (captured: readonly Packet[]) => decodePackets(maskPackets(captured))
 
 const read = (...parts: readonly Part[]): readonly string[] =>
   readPackets(parts.map(toPacket)).described.map(({ text }) => text)
@@ -144,6 +154,79 @@ test('no bytes make a protocol throw', () => {
     ),
   )
   fc.assert(fc.property(starts, noise, (start, rest) => void read(...start, ...rest)))
+})
+
+/** A test's timeout cannot end a loop that never yields. */
+const readOrGiveUp = (...parts: readonly Part[]): readonly string[] =>
+  runInNewContext('work()', { work: () => read(...parts) }, { timeout: 30_000 })
+
+const GET: Part = ['>', 'GET / HTTP/1.1\r\n\r\n']
+const CHUNKED = 'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n'
+const UPGRADE = 'connection: upgrade\r\nupgrade: websocket\r\n\r\n'
+
+test.each<[string, readonly Part[]]>([
+  ['a negative length', [GET, ['<', 'HTTP/1.1 200 OK\r\ncontent-length: -40\r\n\r\nabc']]],
+  ['a negative chunk', [GET, ['<', `${CHUNKED}-6\r\nabc`]]],
+  ['an error without its end', [...postgres.slice(0, 3), ['<', fromServer('E', 'Sabc')]]],
+])('an answer with %s is shown as strings', (_, parts) => {
+  expect(readOrGiveUp(...parts).at(-1)).toContain('abc')
+})
+
+test('no damaged conversation makes a protocol throw or hang', () => {
+  const conversations: readonly (readonly Part[])[] = [
+    postgres,
+    [GET, ['<', 'HTTP/1.1 200 OK\r\ncontent-length: 40\r\n\r\nabc'], GET],
+    [GET, ['<', `${CHUNKED}6\r\nabcdef\r\n0\r\n\r\n`]],
+    [
+      ['>', `GET / HTTP/1.1\r\n${UPGRADE}`],
+      ['<', `HTTP/1.1 101 OK\r\n${UPGRADE}\x01\x02hi`],
+    ],
+    [
+      ['>', '*1\r\n$1\r\na\r\n'],
+      ['<', '%1\r\n$1\r\nk\r\n*2\r\n:1\r\n=5\r\ntxt:a\r\n'],
+    ],
+  ]
+  const damage = ([way, bytes]: Part): fc.Arbitrary<Part> =>
+    mutatedText(Buffer.from(bytes).toString('latin1')).map((text) => [
+      way,
+      Buffer.from(text, 'latin1'),
+    ])
+  const damaged = conversations.flatMap((parts) =>
+    parts.map((part, at) => damage(part).map((other) => parts.with(at, other))),
+  )
+  const property = fc.property(fc.oneof(...damaged), (parts) => void readOrGiveUp(...parts))
+  fc.assert(property, { numRuns: propertyRuns(1000), endOnFailure: true })
+})
+
+describe('a capture', () => {
+  /** Saves a capture of these packets with the built code, which can start a thread. */
+  const save = (...parts: readonly Part[]) =>
+    withTempFolder(async (folder) => {
+      const { Capture } = await importBuilt<typeof import('./capture.ts')>(
+        'backends/lockstep/capture/capture',
+      )
+      const listen = (event: string, hear: (packet: Packet, at: number) => void): void => {
+        if (event === 'packet') for (const part of parts) hear(toPacket(part), 1e9)
+      }
+      const capture = new Capture({ send: () => {}, listen } as never)
+      await capture.attach({ saveLogs: async () => {} } as never, ['a', 'b']).saveLogs(folder)
+      const log = readFileSync(join(folder, MESSAGE_LOG), 'utf8')
+      return { log, hasPcap: existsSync(join(folder, PCAP_FILE)) }
+    })
+
+  test('saves its packets as text and for Wireshark', async () => {
+    expect(await save(GET)).toEqual({
+      log: expect.stringMatching(/a -> b .* GET \/\n$/),
+      hasPcap: true,
+    })
+  })
+
+  test('survives an answer that makes a parser use all memory', async () => {
+    expect(await save(['>', '*1\r\n$1\r\na\r\n'], ['<', '*1000000\r\n'.repeat(500)])).toEqual({
+      log: expect.stringContaining('decoding them took too much memory'),
+      hasPcap: false,
+    })
+  })
 })
 
 test.each<[string, string | Buffer]>([

@@ -67,10 +67,12 @@ const describePackets = (
   })
 }
 
-/** Masks and describes packets. If a protocol shows a secret, a second pass also masks it wherever else it travels. */
-export const readPackets = (captured: readonly Packet[]) => {
+/**
+ * Describes packets that `maskPackets` has masked. If a protocol shows a further secret, a second pass also masks it wherever else
+ * it travels.
+ */
+export const decodePackets = (packets: readonly Packet[]) => {
   const secrets = new Set<string>()
-  const packets = maskPackets(captured)
   const described = describePackets(packets, (secret) => secrets.add(secret.toString('latin1')))
   if (secrets.size === 0) return { packets, described }
   const masked = maskPackets(packets, [...secrets])
