@@ -4,6 +4,7 @@ import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Endpoint } from '../../plugin/members.ts'
 import type { Target } from '../../plugin/protocol.ts'
 import type { Random } from '../../plugin/random.ts'
+import { createRouter } from './router.ts'
 import type { App, RequestHeaders } from './types.ts'
 
 export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
@@ -12,6 +13,8 @@ export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
   readonly clientNumber: number
   readonly random: Random
   readonly headers: RequestHeaders
+  /** Called when the test asks for an address, which only a driver needs. */
+  onAddress(): void
 }
 
 /** A server or a proxy answers so if it has given up on a request that may still run. */
@@ -39,6 +42,19 @@ const parseBody = (text: string, type: string | null): unknown => {
   }
 }
 
+/** Forms, files and bytes are sent as they are, and so is a text with a type of its own. All else becomes JSON, and gets that type. */
+const encodeBody = (body: unknown, headers: Headers): NonNullable<RequestInit['body']> | null => {
+  if (body === undefined) return null
+  const type = headers.get('content-type')
+  const isRaw =
+    [FormData, URLSearchParams, Blob, ArrayBuffer].some((kind) => body instanceof kind) ||
+    ArrayBuffer.isView(body) ||
+    (typeof body === 'string' && type !== null && !type.includes('json'))
+  if (isRaw) return body as string
+  if (type === null) headers.set('content-type', 'application/json')
+  return JSON.stringify(body) ?? null
+}
+
 /** One call of an action, a query or a hook. */
 export class AppCall {
   readonly app: App
@@ -46,6 +62,8 @@ export class AppCall {
   private writes = 0
   /** The requests that have not ended. */
   pending = 0
+  /** Whether a request has failed, or has left it to the test to read its answer, which can fail too. */
+  mayHaveFailed = false
   private readonly methods = new WeakMap<Response, string>()
 
   constructor(private readonly context: CallContext) {
@@ -64,10 +82,14 @@ export class AppCall {
       put: send('PUT'),
       patch: send('PATCH'),
       delete: send('DELETE'),
-      fetch: (url, init) => this.track(this.fetch(String(url), init)),
+      fetch: (url, init) => {
+        this.mayHaveFailed = true
+        return this.track(this.fetch(String(url), init))
+      },
       address: (service, port) => {
         // A driver may change anything.
         this.writes++
+        context.onAddress()
         return this.findEndpoint(service, port)
       },
       refuse: (reason = 'refused') => {
@@ -101,7 +123,10 @@ export class AppCall {
   private track<T>(request: Promise<T>): Promise<T> {
     const end = (): void => void this.pending--
     this.pending++
-    request.then(end, end)
+    request.then(end, () => {
+      this.mayHaveFailed = true
+      end()
+    })
     return request
   }
 
@@ -111,12 +136,12 @@ export class AppCall {
   }
 
   private async request(method: string, url: string, body: unknown, given: RequestHeaders = {}) {
-    const headers = new Headers(body === undefined ? {} : { 'content-type': 'application/json' })
+    const headers = new Headers()
     for (const [name, value] of Object.entries(given)) headers.set(name, String(value))
     const response = await this.fetch(url, {
       method,
       headers,
-      body: JSON.stringify(body) ?? null,
+      body: encodeBody(body, headers),
       // A redirect does not say whether a write took place, and an error after it says nothing about the write.
       redirect: isSafe(method) ? 'follow' : 'manual',
     }).catch((error: unknown) => {
@@ -129,29 +154,39 @@ export class AppCall {
 
   private async fetch(url: string, init: RequestInit = {}): Promise<Response> {
     const method = (init.method ?? 'GET').toUpperCase()
-    const resolved = this.resolve(url)
+    const { parsed, endpoint } = this.resolve(url)
     if (!isSafe(method)) this.writes++
     const signal = AbortSignal.any([this.context.signal, ...(init.signal ? [init.signal] : [])])
     const headers = new Headers(init.headers)
     for (const [name, value] of Object.entries(this.context.headers))
       if (!headers.has(name)) headers.set(name, String(value))
-    const response = await fetch(resolved, { ...init, headers, signal })
+    const host = headers.get('host') ?? parsed.host
+    const dispatcher = createRouter((origin) =>
+      origin.origin === parsed.origin || origin.host === host
+        ? { endpoint, host }
+        : {
+            endpoint: this.findEndpoint(origin.hostname, Number(origin.port) || undefined),
+            host: origin.host,
+          },
+    )
+    const response = await fetch(parsed, { ...init, headers, signal, dispatcher })
     this.methods.set(response, method)
     return response
   }
 
-  private resolve(given: string): URL {
-    const base = `http://${this.context.target.node.name}`
+  private resolve(given: string): { readonly parsed: URL; readonly endpoint: Endpoint } {
+    const { name, service = name } = this.context.target.node
+    const base = `http://${service}`
     const isValid = /^(\/|https?:\/\/)/.test(given) && URL.canParse(given, base)
     if (!isValid) throw new BrokenClient(`${given}: expected /PATH or http://SERVICE/PATH`)
-    const url = new URL(given, base)
+    const parsed = new URL(given, base)
     // The URL parser drops a port that is the scheme's default.
     const [, written] = /^https?:\/\/[^/?#]*:(\d+)(?:[/?#]|$)/.exec(given) ?? []
     const port = written === undefined ? undefined : Number(written)
-    const endpoint = this.findEndpoint(url.hostname, port)
-    url.hostname = endpoint.host
-    url.port = String(endpoint.port)
-    return url
+    return {
+      parsed,
+      endpoint: this.findEndpoint(given.startsWith('/') ? name : parsed.hostname, port),
+    }
   }
 
   private findEndpoint(service: string, port: number | undefined): Endpoint {

@@ -4,11 +4,11 @@ import { EventEmitter, once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { afterAll, expect, test, vi } from 'vitest'
+import { afterAll, describe, expect, test, vi } from 'vitest'
 import { BrokenClient } from '../../base/errors.ts'
 import type { Target } from '../../plugin/protocol.ts'
 import { outcomeOfError } from '../../run/outcomes.ts'
-import { type App, defineTest, type TestDefinition } from './index.ts'
+import { type App, always, defineTest, type TestDefinition } from './index.ts'
 
 /** Answers `/STATUS` with that status, and with what it has received. */
 const server = createServer(async (request, response) => {
@@ -18,6 +18,12 @@ const server = createServer(async (request, response) => {
       '[1234567890123456789, "1234567890123456789", 0.12345678901234567, 12]',
     )
   const { method, headers } = request
+  if (request.url!.startsWith('/to/'))
+    return void response.writeHead(307, { location: request.url!.slice(4) }).end()
+  if (request.url === '/echo') {
+    const { host, 'content-type': type } = headers
+    return void response.end(JSON.stringify({ host, type, body: await text(request) }))
+  }
   response.writeHead(Number(request.url!.slice(1)), { location: '/404' })
   response.end(JSON.stringify({ method, body: await text(request), key: headers.key }))
 })
@@ -36,7 +42,7 @@ const target = {
   node: createNode('api'),
   setup: { seed: 1, setup: { token: 'abc' } },
   containers: [
-    { node: createNode('api'), names: ['api'], port },
+    { node: createNode('api'), names: ['api', 'alias'], port },
     { node: createNode('down'), names: ['down'], port: 2 },
     { node: createNode('worker'), names: ['worker'], port: undefined },
   ],
@@ -61,6 +67,40 @@ test('a request has its body as JSON and its own headers, and returns the parsed
   expect(await call((app) => app.fetch('http://api/200', { method: 'PUT' }))).toEqual({
     method: 'PUT',
     body: '',
+  })
+})
+
+test.each<[string, (app: App) => unknown]>([
+  ['api', (app) => app.get('/echo')],
+  ['alias', (app) => app.get('http://alias/echo')],
+  [`api:${port}`, (app) => app.get(`http://api:${port}/echo`)],
+  ['shop.test', (app) => app.get('/echo', { Host: 'shop.test' })],
+  ['shop.test', (app) => app.get('/to/http://shop.test/echo', { host: 'shop.test' })],
+  ['alias', (app) => app.get('/to/http://alias/echo')],
+])('a request arrives with the host name %s', async (host, act) => {
+  expect(await call(act)).toMatchObject({ host })
+})
+
+test('a redirect cannot leave the application', async () => {
+  await expect(call((app) => app.get(`/to/http://localhost:${port}/echo`))).rejects.toThrow(
+    'unknown service "localhost"',
+  )
+})
+
+const upload = new FormData()
+upload.set('file', new Blob(['abc']), 'a.txt')
+
+test.each<[unknown, Record<string, string>, RegExp, RegExp]>([
+  [new URLSearchParams({ a: 'b c' }), {}, /x-www-form-urlencoded/, /^a=b\+c$/],
+  [upload, {}, /^multipart\/form-data; boundary=/, /filename="a.txt".*abc/s],
+  [new Blob(['abc'], { type: 'image/png' }), {}, /^image\/png$/, /^abc$/],
+  [Buffer.from('abc'), { 'content-type': 'a/b' }, /^a\/b$/, /^abc$/],
+  ['<a/>', { 'Content-Type': 'text/xml' }, /^text\/xml$/, /^<a\/>$/],
+  ['abc', {}, /^application\/json$/, /^"abc"$/],
+])('the body %o with the headers %j arrives as written', async (body, headers, type, sent) => {
+  expect(await call((app) => app.post('/echo', body, headers))).toMatchObject({
+    type: expect.stringMatching(type),
+    body: expect.stringMatching(sent),
   })
 })
 
@@ -115,6 +155,35 @@ test('a failed assertion becomes the result, and values that JSON lacks stay vis
     [1],
     { a: 1 },
   ])
+})
+
+describe('the error of a query', () => {
+  const ask = async (query: (app: App) => unknown, more: Partial<TestDefinition> = {}) => {
+    const client = await open(() => {}, { invariants: { holds: always(query) }, ...more })
+    return client.invoke({ f: 'holds', value: null }, new AbortController().signal)
+  }
+  const fail = (): never => {
+    throw new Error('oversold')
+  }
+
+  test.each<[string, (app: App) => unknown]>([
+    ['oversold', (app) => app.get('/200').then(fail)],
+    [
+      'Cannot read properties of undefined',
+      async (app) => Object(await app.get('/200')).customer.name,
+    ],
+  ])('is a wrong answer if all its requests have succeeded: %s', async (message, query) => {
+    expect(await ask(query)).toEqual({ $assertion: expect.stringContaining(message) })
+  })
+
+  test.each<[string, (app: App) => unknown, Partial<TestDefinition>?]>([
+    ['a reset', (app) => app.get('/reset').catch(fail)],
+    ['a 503', (app) => app.get('/503').catch(fail)],
+    ['a response that the query reads itself', (app) => app.fetch('/503').then(fail)],
+    ['a driver', fail, { connect: (app) => app.address('api') }],
+  ])('is no answer if it may come from %s', async (_, query, more) => {
+    await expect(ask(query, more)).rejects.toThrow('oversold')
+  })
 })
 
 test('a client has its own connections, which may emit errors, and are closed with it', async () => {

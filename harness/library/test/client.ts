@@ -50,10 +50,14 @@ const explainTypeError = ({ message }: Error, isPending: boolean): string => {
 }
 
 /** Runs a function of the test. `place` names it in errors. */
-const perform = async <T>(place: string, context: CallContext, work: (app: App) => T) => {
+const perform = async <T>(
+  place: string,
+  context: CallContext,
+  work: (app: App, call: AppCall) => T,
+) => {
   const call = new AppCall(context)
   try {
-    const result = await work(call.app)
+    const result = await work(call.app, call)
     if (call.pending > 0)
       throw new BrokenClient(
         'it returned while a request was under way; expected an await for each',
@@ -107,6 +111,11 @@ type RunState = { readonly seed: number; readonly setup: Json }
 
 class TestClients {
   private opened = 0
+  /** A driver's errors of transport look like any other error. */
+  private hasDrivers = false
+  private readonly onAddress = (): void => {
+    this.hasDrivers = true
+  }
 
   constructor(private readonly test: TestDefinition) {}
 
@@ -147,6 +156,7 @@ class TestClients {
       setup,
       signal,
       client: undefined,
+      onAddress: this.onAddress,
     }
     const client = await perform('connect', shared, (app) => this.test.connect?.(app))
     // Drivers emit an error when a fault cuts an idle connection. Without a listener, that would end the process.
@@ -160,12 +170,24 @@ class TestClients {
 
   private async invoke(name: string, input: unknown, context: CallContext): Promise<Json> {
     const { actions, invariants = {} } = this.test
-    const action = Object.hasOwn(actions, name) ? actions[name] : invariants[name]?.query
+    const isAction = Object.hasOwn(actions, name)
+    const action = isAction ? actions[name] : invariants[name]?.query
     if (action === undefined) throw new BrokenClient(`the test has no action "${name}"`)
     const work = (app: App): unknown =>
       typeof action === 'function' ? action(app, input as number) : action.run(app, input)
+    const ask = async (app: App, call: AppCall): Promise<unknown> => {
+      try {
+        return await work(app)
+      } catch (error) {
+        const mayBeTransport = call.mayHaveFailed || context.signal.aborted || this.hasDrivers
+        const hasMeaning =
+          isMistake(error) || isAssertionError(error) || error instanceof DefiniteError
+        if (mayBeTransport || hasMeaning) throw error
+        return { [FAILED_ASSERTION]: `its query threw: ${messageOf(error)}` }
+      }
+    }
     try {
-      return requireJson(`"${name}"`, await perform(`"${name}"`, context, work))
+      return requireJson(`"${name}"`, await perform(`"${name}"`, context, isAction ? work : ask))
     } catch (error) {
       if (!isAssertionError(error)) throw error
       return { [FAILED_ASSERTION]: describeAssertion(error) }
@@ -182,6 +204,7 @@ class TestClients {
       random: random(seed),
       setup: null,
       client: undefined,
+      onAddress: this.onAddress,
     }
   }
 }

@@ -276,6 +276,14 @@ describe('always', () => {
     expect(await judge(echoes, () => ({ act: (id) => id % 100 }))).toBe('violation: invariant')
   })
 
+  test('takes an error that the check throws for its verdict', async () => {
+    const small = always('put', (id) => {
+      if (Number(id) > 100) throw new RangeError('too large')
+    })
+    expect(await judge(small, () => ({ act: (id) => id % 100 }))).toBe('valid')
+    expect(await judge(small, () => ({ act: (id) => id }))).toBe('violation: invariant')
+  })
+
   test.each([
     ['returns a number', () => 1, /returned 1, expected true or false/],
     ['is async', async () => false, /returned a promise/],

@@ -50,6 +50,9 @@ const withVerdict = <S, C>(query: Query<unknown, S, C>): Query<unknown, S, C> =>
       }
     : query
 
+/** JavaScript throws these by itself, so they rather show a mistake in the check than its verdict. */
+const LANGUAGE_ERRORS = [TypeError, ReferenceError, SyntaxError]
+
 const toCondition =
   (check: Check<never>): Condition =>
   (value, context) => {
@@ -59,6 +62,8 @@ const toCondition =
       result = check(copyValue(value) as never, context)
     } catch (error) {
       if (isAssertionError(error)) return describeAssertion(error)
+      if (!LANGUAGE_ERRORS.some((type) => error instanceof type))
+        return `its check threw: ${messageOf(error)}`
       throw new UnsupportedOperationError(
         `its check threw for ${quoteValue(value)}: ${messageOf(error)}${describeErrorLocation(error)}`,
       )

@@ -8,7 +8,10 @@ import type { Random } from '../../plugin/random.ts'
 
 export type RequestHeaders = Readonly<Record<string, string | number>>
 
-/** Sends `body` as JSON. */
+/**
+ * Sends `body` as JSON. A `URLSearchParams`, a `FormData`, a `Blob` and bytes are sent as they are, and so is a text whose
+ * `content-type` is given and is not JSON.
+ */
 export type Send = <T = unknown>(
   url: string,
   body?: unknown,
@@ -19,7 +22,7 @@ export type Send = <T = unknown>(
  * The running application, as one client sees it.
  *
  * A URL names a service as its host, such as `http://payments:9000/charges`. The port may be left out if it is the service's
- * first. A bare path, such as `/orders`, goes to the client's own service.
+ * first. A bare path, such as `/orders`, goes to the client's own service. The `Host` header has that name, unless the test gives another.
  *
  * `get`, `post`, `put`, `patch` and `delete` return the body, parsed if it is JSON. They throw for any status but 2xx, and so
  * end the action: 4xx as refused, and everything else with an unknown outcome. `get` returns null for 404.
@@ -72,7 +75,10 @@ export type Action<Input = unknown, Setup = unknown, Client = unknown> =
       readonly readOnly?: boolean
     }
 
-/** Asks the application something without changing it, and returns JSON. If it throws, schism ignores this attempt. */
+/**
+ * Asks the application something without changing it, and returns JSON. If one of its requests fails, schism ignores this attempt.
+ * Any other error counts as a wrong answer. With a driver or `app.fetch`, only a failed assertion does.
+ */
 export type Query<Value = unknown, Setup = unknown, Client = unknown> = (
   app: App<Setup, Client>,
 ) => Value | Promise<Value>
