@@ -31,7 +31,11 @@ export const run = (command, args, options) => {
  * Runs an npm command. It uses a shell, because npm is a batch file on Windows. The output goes to stderr, to keep stdout
  * free for the main command.
  */
-const npm = (command) => run(`npm ${command}`, [], { shell: true, stdio: ['ignore', 2, 2] })
+const npm = (command, env) =>
+  run(`npm ${command}`, [], { shell: true, stdio: ['ignore', 2, 2], env })
+
+/** TypeScript's compiler is written in Go, and by default spends a fifth of its time on collecting garbage. */
+export const COMPILER_ENV = { GOGC: '400' }
 
 const modified = (path) => (existsSync(join(root, path)) ? statSync(join(root, path)).mtimeMs : 0)
 
@@ -47,7 +51,7 @@ export const build = () => {
     npm('ci --include=dev --no-audit --no-fund')
   }
   console.error('building schism…')
-  npm('run --silent build')
+  npm('run --silent build', COMPILER_ENV)
 }
 
 /** Installs the tools that build the site and check the package, if they are missing or outdated. */

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { execa } from 'execa'
-import { root } from '../setup.mjs'
+import { COMPILER_ENV, root } from '../setup.mjs'
 import { listTransitiveImports, packageEntryPoints } from './declarations.mjs'
 
 export interface DocstringExample {
@@ -81,6 +81,7 @@ export const compileProject = async (
   const tsc = join(root, 'node_modules/.bin/tsc')
   const { all } = await execa(tsc, ['--pretty', 'false', '--singleThreaded'], {
     cwd: project,
+    env: COMPILER_ENV,
     reject: false,
     all: true,
   })
