@@ -153,13 +153,16 @@ const describeVerdict = ({ outcome, anomalies, reasons }: VerdictRecord): string
  * @returns the rules that their mutants broke, and what went wrong
  */
 export const testRow = async ({ workload, store, request, rules }: Row, time: TimeMode) => {
+  // A control is as long as the run of a mutant, unless its rules need rare situations. With jitter, each store has a long run.
+  const isControlLong =
+    time !== 'virtual' || [transactions.lists, transactions.rows].includes(store)
   const run = (promise: ConsistencyModel, bug?: string) =>
     runStore({
       time,
       catalog,
       workload: shorten(
         workload,
-        bug === undefined || LATE_MUTANTS.includes(bug) ? CALLS : MUTANT_CALLS,
+        (bug === undefined ? isControlLong : LATE_MUTANTS.includes(bug)) ? CALLS : MUTANT_CALLS,
       ),
       promise,
       request,
