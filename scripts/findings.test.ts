@@ -7,22 +7,24 @@ import { WITHOUT_ISOLATION } from '../harness/testing/built.ts'
 import { root } from './setup.mjs'
 import { makeClone } from './suite/clone.ts'
 
-test('the script saves the finding of a bug and the record of a correct build, and skips them the next time', async () => {
+test('the script saves the finding of a bug and the record of a correct build, and skips what it has saved', async () => {
   const clone = makeClone()
   mkdirSync(join(clone, 'bin'))
   writeFileSync(
     join(clone, 'bin/schism.mjs'),
     `await import('${pathToFileURL(join(root, 'bin/schism.mjs'))}')`,
   )
-  const words = '--budget 10m --shrink-runs 0 --seeds 1..1 --jobs 1 leases:LE3 outbox:none'.split(
-    ' ',
-  )
-  const run = () =>
-    execa('node', ['scripts/findings.mjs', ...words], { cwd: clone, env: WITHOUT_ISOLATION })
-  expect((await run()).stdout).toMatch(/^leases LE3: \d+ runs.*\noutbox none: 1 runs, 0 violations/)
+  const words =
+    '--budget 10m --shrink-runs 0 --seeds 1..1 --jobs 1 leases:LE3 leases:LE3 outbox:none outbox:none'.split(
+      ' ',
+    )
+  const { stdout } = await execa('node', ['scripts/findings.mjs', ...words], {
+    cwd: clone,
+    env: WITHOUT_ISOLATION,
+  })
+  expect(stdout).toMatch(/^leases LE3: \d+ runs.*\noutbox none: 1 runs, 0 violations.*$/)
   const findings = join(clone, 'corpus/findings')
   expect(existsSync(join(findings, 'leases/LE3/plan.json'))).toBe(true)
   const correct = JSON.parse(readFileSync(join(findings, 'outbox/correct.json'), 'utf8'))
   expect(correct).toMatchObject({ runs: 1, violations: 0 })
-  expect((await run()).stdout).toBe('')
 })

@@ -24,7 +24,9 @@ test.each(extremes)(
   'the workload $workload runs without errors with its option $name at the extreme value $value',
   async ({ workload, name, value, system }) => {
     const options = { [name]: String(value) }
-    const request = { system, workload, options, seed: 1, timeLimitS: 1, rate: 50 }
+    // The options of a workload do not depend on the size of the cluster.
+    const nodes = catalog.systems.get(system)!.sizes.allowed.find((size) => size > 1) ?? 1
+    const request = { system, workload, options, nodes, seed: 1, timeLimitS: 1, rate: 50 }
     const { simulated, proofs } = await simulateRun(
       planRun({ ...request, backend: 'sim' }, catalog),
     )

@@ -1,4 +1,5 @@
 /** For each model: the checker agrees with brute force, and `explains` and `group` satisfy their contracts. */
+import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../core/checker.ts'
@@ -36,10 +37,10 @@ describe('the checker agrees with brute force on random histories of a', () => {
           const linear = bruteForceLinearizable(history, model)
           seen[`${linear}`]++
           const verdict = linearizable(model)(history, unlimited)
-          expect(verdict.valid).toBe(linear)
+          assert.equal(verdict.valid, linear)
           if (verdict.valid !== false) return
           const { ops } = verdict.anomalies[0]
-          expect(bruteForceLinearizable(restrictToOperations(history, ops), model)).toBe(false)
+          assert(!bruteForceLinearizable(restrictToOperations(history, ops), model))
         }),
         { numRuns },
         () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 20),
@@ -79,7 +80,7 @@ describe('a linearizable history stays linearizable when operations are dropped 
             for (const effect of all) if (mayExplain(model, cause, effect)) dropped.add(effect)
           const rest = all.filter((one) => !dropped.has(one)).map(({ index }) => index)
           if (dropped.size > 0 && rest.length > 0) cut++
-          expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
+          assert(bruteForceLinearizable(restrictToOperations(history, rest), model))
         }),
         { numRuns },
         () => expect(cut).toBeGreaterThan(numRuns / 20),
@@ -101,14 +102,13 @@ describe('a proof becomes linearizable without any independent operation or grou
           for (const cause of kept) {
             const idle = kept.every((one) => one === cause || !mayExplain(model, cause, one))
             const rest = ops.filter((op) => op !== cause.index)
-            if (idle)
-              expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
+            if (idle) assert(bruteForceLinearizable(restrictToOperations(history, rest), model))
           }
           const groups = kept.map(({ op, key }) => getObjectModel(model, key).group?.(op))
           for (const group of groups) {
             const rest = ops.filter((_, at) => group === undefined || groups[at] !== group)
             if (rest.length < ops.length)
-              expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
+              assert(bruteForceLinearizable(restrictToOperations(history, rest), model))
           }
         }),
         { numRuns },
@@ -128,7 +128,7 @@ describe('a linearizable history stays linearizable when entire groups (Model.gr
             return group === undefined || ((pick >>> Number(group)) & 1) === 0
           })
           const indexes = rest.map(({ index }) => index)
-          expect(bruteForceLinearizable(restrictToOperations(history, indexes), model)).toBe(true)
+          assert(bruteForceLinearizable(restrictToOperations(history, indexes), model))
         }),
         { numRuns },
       )

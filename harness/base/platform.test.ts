@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa, execaSync } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
+import { WITHOUT_ISOLATION } from '../testing/built.ts'
 import { toContainerPath } from './platform.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -24,7 +25,9 @@ test.skipIf(!hasNamespaces)(
     const program = ['--program', join(root, 'examples/program/node.mjs')]
     const rest = '-w broadcast --nodes 1 --time-limit 1 --faults none -o settle-ms=1'.split(' ')
     const argv = [...hide, ...schism, 'test', ...program, ...rest]
-    expect((await execa('unshare', argv, { cwd })).stdout).toMatch(/^VALID/m)
+    expect((await execa('unshare', argv, { cwd, env: WITHOUT_ISOLATION })).stdout).toMatch(
+      /^VALID/m,
+    )
   },
 )
 

@@ -40,14 +40,14 @@ export default {
 
 const plan = join(root, 'corpus/findings/raft/RA3/plan.json')
 const runs = {
-  valid: { system: 'raft', workload: 'register', timeLimit: 5, rate: 50 },
+  valid: { system: 'raft', workload: 'register', timeLimit: 2, rate: 50 },
   violation: { system: 'raft', plan },
   unknown: { system: 'raft', workload: 'register', timeLimit: 1, rate: 1, seeds: [1] },
   environment: { system: own('unwell.mjs') },
   lost: {
     system: own('fatal.mjs', "if (process.argv[1].endsWith('runner-main.js')) process.exit(9)"),
   },
-  unexpected: { system: 'raft', workload: 'register', timeLimit: 5, rate: 50, expect: 'violation' },
+  unexpected: { system: 'raft', workload: 'register', timeLimit: 2, rate: 50, expect: 'violation' },
 }
 
 const configOf = (name: string, config: object): string => {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
 import { DEFAULT_CHECK_LIMITS } from '../judge/limits.ts'
-import { createJobRunner } from '../testing/built.ts'
+import { createJobRunner, WITHOUT_ISOLATION } from '../testing/built.ts'
 import { commandIn } from '../testing/command.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -234,7 +234,11 @@ test('Ctrl-C ends a run whose program spins', async () => {
 test('without the supervisor, a test and a replay say that they use real time', async () => {
   const darwin = `--import=data:text/javascript,Object.defineProperty(process,'platform',{value:'darwin'})`
   const onMac = (...words: readonly string[]) =>
-    execa('node', [darwin, join(root, 'bin/schism.mjs'), ...words], { cwd, reject: false })
+    execa('node', [darwin, join(root, 'bin/schism.mjs'), ...words], {
+      cwd,
+      env: WITHOUT_ISOLATION,
+      reject: false,
+    })
   await schism('test', ...writeScript())
   expect((await onMac('replay', 'latest')).stderr).toMatch(
     /needs Linux.*; using --backend programs/,

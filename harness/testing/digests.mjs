@@ -38,7 +38,7 @@ const watchCatalog = (name) => {
 }
 
 const simulate = async (system) => {
-  const hunt = { system, backend: 'sim', options: {}, timeLimitS: TIME_LIMIT_S }
+  const hunt = { system, backend: 'sim', options: {}, timeLimitS: TIME_LIMIT_S, rate: 40 }
   const run = drawRun(hunt, 1 + names.indexOf(system), catalog)
   const { history, executed, verdict } = await runInMemory(run, watchCatalog(system))
   const events = [...history]

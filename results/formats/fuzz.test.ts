@@ -1,4 +1,5 @@
 /** For any input, a reader quickly returns a history or throws a one-line FormatError that names the file. */
+import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
@@ -145,8 +146,8 @@ describe.each(Object.entries(samples))('a mutated history in the format %s', (fo
             readHistoryFrom(changed, 'h', told ? { format: name } : {})
           } catch (error) {
             refused++
-            expect(error).toBeInstanceOf(FormatError)
-            expect((error as Error).message).toMatch(/^h:(\d+:(\d+:)?)? [^\n]+$/)
+            assert(error instanceof FormatError, String(error))
+            assert.match(error.message, /^h:(\d+:(\d+:)?)? [^\n]+$/)
           }
         },
       ),

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -181,8 +182,8 @@ describe('the JSON lines reader rejects, with the location,', () => {
         try {
           readHistoryFrom(bytes, 'h.jsonl')
         } catch (error) {
-          expect(error).toBeInstanceOf(FormatError)
-          expect((error as Error).message).toMatch(/^h\.jsonl:/)
+          assert(error instanceof FormatError, String(error))
+          assert.match(error.message, /^h\.jsonl:/)
         }
       }),
       { numRuns: 10_000 },

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Limits, unlimited } from '../../core/checker.ts'
@@ -230,12 +231,10 @@ describe('the checker agrees with brute force', () => {
           const linear = bruteForceLinearizable(history, subject.model)
           seen[`${linear}`]++
           const verdict = checker(history, unlimited)
-          expect(verdict.valid).toBe(linear)
+          assert.equal(verdict.valid, linear)
           if (verdict.valid !== false) return
           const { ops } = verdict.anomalies[0]
-          expect(bruteForceLinearizable(restrictToOperations(history, ops), subject.model)).toBe(
-            false,
-          )
+          assert(!bruteForceLinearizable(restrictToOperations(history, ops), subject.model))
         }),
         { numRuns },
         () => expect(Math.min(seen.true, seen.false)).toBeGreaterThan(numRuns / 40),
@@ -285,7 +284,7 @@ describe('a proof', () => {
             )
             if (explains) continue
             const rest = ops.filter((_, number) => number !== dropped)
-            expect(bruteForceLinearizable(restrictToOperations(history, rest), model)).toBe(true)
+            assert(bruteForceLinearizable(restrictToOperations(history, rest), model))
           }
         }),
         { numRuns: 1000 },

@@ -32,10 +32,12 @@ const withDisks = <T>(work: (nodes: Nodes) => Promise<T>, rules: DiskRules = 'ex
 const listOutcomes = (before: string, after: string, rounds = 30, rules?: DiskRules) =>
   withDisks(async ({ run, disks }) => {
     const outcomes = new Set<string>()
-    for (let round = 0; round < rounds; round++) {
-      await run('a', `rm -rf ./*; sync; ${before}`)
+    const prepare = `rm -rf ./*; sync; { ${before}; } >/dev/null 2>&1`
+    await run('a', prepare)
+    for (let round = 1; round <= rounds; round++) {
       await disks.loseUnsynced(['a'])
-      outcomes.add(await run('a', after))
+      // A shell costs more than its script, so this one also prepares the next round.
+      outcomes.add(await run('a', round < rounds ? `${after}; ${prepare}` : after))
     }
     return [...outcomes].toSorted()
   }, rules)

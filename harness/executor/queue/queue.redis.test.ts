@@ -18,7 +18,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import type { CiRecord } from '../../../results/ci/record.ts'
 import { WITHOUT_ISOLATION } from '../../testing/built.ts'
 import { commandIn } from '../../testing/command.ts'
-import { queueEnv, startQueue, startSchism, type TestQueue } from '../../testing/queue.ts'
+import { queueEnv, startQueue, type TestQueue } from '../../testing/queue.ts'
 import { findFreePort } from './redis.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -54,12 +54,12 @@ test('each run counts once, although a worker is killed and Redis loses everythi
     queue.startWorker('a', here, ...SIM),
     queue.startWorker('b', cheap, ...SIM),
   ])
-  const hunt = startSchism([...HUNT, '--seeds', '1..30', '--queue', queue.address], here)
+  const hunt = schism(...HUNT, '--seeds', '1..30', '--queue', queue.address)
   const countDone = async () => (await queue.ask('keys', 'schism:*-sim:run-*')).split('\n').length
   await expect.poll(countDone, { timeout: 120_000 }).toBeGreaterThan(5)
   doomed!.child.kill('SIGKILL')
   await queue.restart()
-  const { stdout, stderr, exitCode } = await hunt.child
+  const { stdout, stderr, exitCode } = await hunt
   expect(exitCode, stderr).toBe(0)
   expect(stderr).toMatch(/does not answer; waiting for it\n[\s\S]* is back/)
   const { trials } = JSON.parse(stdout)
@@ -129,16 +129,24 @@ test('workers with a different build, a different file or a full disk are report
       queue.startWorker('stale', { ...here, cwd: stale }, ...SIM),
       hasDisk && queue.startWorker('full', { cwd, env: { TMPDIR: full } }, ...SIM),
     ])
-    const ci = startSchism(['ci', 'ci.json', '--queue', queue.address], here)
-    await ci.awaitText(/worker other takes no runs: it has schism [\d.]+\+\w{8}, expected [\d.]+\+/)
-    await ci.awaitText(/worker stale takes no runs: \.\/store.mjs has other content there/)
-    if (hasDisk) await ci.awaitText(/worker full takes no runs: \S+ has less than 100 MB free/)
-    await ci.awaitText(
+    let printed = ''
+    const onStderr = (text: string) => (printed += text)
+    const ci = commandIn({ cwd, env: queueEnv, onStderr })(
+      'ci',
+      'ci.json',
+      '--queue',
+      queue.address,
+    )
+    const awaitText = (pattern: RegExp) => expect.poll(() => printed).toMatch(pattern)
+    await awaitText(/worker other takes no runs: it has schism [\d.]+\+\w{8}, expected [\d.]+\+/)
+    await awaitText(/worker stale takes no runs: \.\/store.mjs has other content there/)
+    if (hasDisk) await awaitText(/worker full takes no runs: \S+ has less than 100 MB free/)
+    await awaitText(
       /waiting for a worker that can run simulations: npx schism worker --queue redis:/,
     )
     const good = await queue.startWorker('good', cheap, ...SIM, '--once')
-    expect((await ci.child).exitCode).toBe(0)
-    expect(ci.printed().match(/takes no runs/g)).toHaveLength(hasDisk ? 3 : 2)
+    expect((await ci).exitCode).toBe(0)
+    expect(printed.match(/takes no runs/g)).toHaveLength(hasDisk ? 3 : 2)
     expect((await good.child).stdout).toBe('worker good executed 1 run')
   } finally {
     await queue.stopWorkers()

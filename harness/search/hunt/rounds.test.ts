@@ -5,12 +5,14 @@ import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { backends } from '../../backends/index.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { Recording } from '../../plugin/recording.ts'
+import { checkSchedule } from '../../run/schedule/check.ts'
 import { aimsAtLeader } from '../../run/schedule/targets.ts'
 import { loadSystem } from '../../targets/resolve.ts'
 import { findAbilities } from './abilities.ts'
 import type { Hunt } from './draw.ts'
 import { CoverageGuide } from './guide.ts'
 import { isReplicated } from './knowledge.ts'
+import { generateRounds } from './rounds.ts'
 
 const target = await loadSystem({
   system: 'node',
@@ -44,6 +46,7 @@ const plan = (
   guide.learn(guide.planNext(1), activity, { calls: [], events } as Recording)
   const runs = Array.from({ length: count }, (_, nth) => guide.planNext(nth + 2))
   return {
+    guide,
     runs,
     rounds: runs.filter((_, nth) => nth % 2 === 0),
     learned: guide.knowledge.describe().join('; '),
@@ -83,8 +86,14 @@ test('follow-ups hit the same node, the new leader, and the node that handles a 
 test.each([0.5, 4, 30])(
   'each seed gives a valid schedule if a failover takes %f s',
   (failoverS) => {
-    for (const leaders of [{}, { leaderChanges: 1 }])
-      expect(plan({ ...leaders, events: [SYNC], failoverS }, 400).runs).toHaveLength(400)
+    for (const leaders of [{}, { leaderChanges: 1 }]) {
+      // Whole runs are slow to plan, and `guide.test.ts` plans their other kinds of schedule.
+      const { guide } = plan({ ...leaders, events: [SYNC], failoverS }, 40)
+      for (let nth = 0; nth < 200; nth++) {
+        const request = guide.describeRun(nth, nth % 6 === 5 ? 5 : 3)
+        expect(() => checkSchedule('rounds', generateRounds(request, nth), request)).not.toThrow()
+      }
+    }
   },
 )
 

@@ -31,7 +31,7 @@ await commandIn({ cwd: root })(
 )
 
 /** Creates a project with a module `evil.mjs`, which creates the file `ran` if it is ever loaded. */
-const makeProject = () => {
+const makeProject = ({ isIsolated = true } = {}) => {
   const cwd = mkdtempSync(join(root, 'project-'))
   const at = (path: string): string => join(cwd, path)
   const write = (path: string, content: unknown): void =>
@@ -42,7 +42,7 @@ const makeProject = () => {
     at,
     read,
     write,
-    schism: (line: string) => commandIn({ cwd, isIsolated: true })(...split(line)),
+    schism: (line: string) => commandIn({ cwd, isIsolated })(...split(line)),
     receive: (from: string, to = 'got') =>
       cpSync(from, at(to), { recursive: true, dereference: true }),
     edit: (path: string, fields: object) => write(path, { ...JSON.parse(read(path)), ...fields }),
@@ -184,7 +184,7 @@ describe('code named in an untrusted run or finding', () => {
 })
 
 test('a run of a user system replays directly in its own project, and elsewhere only with the printed command', async () => {
-  const [own, other] = [makeProject(), makeProject()]
+  const [own, other] = [makeProject({ isIsolated: false }), makeProject()]
   for (const { write } of [own, other]) write('mine.mjs', `export { default } from ${RAFT}`)
   await own.schism('test ./mine.mjs --backend sim --time-limit 3 --rate 30 --seed 1')
   const same = { exitCode: 0, stdout: expect.stringContaining('gave the recorded history') }
@@ -202,7 +202,7 @@ test('a run of a user system replays directly in its own project, and elsewhere 
 })
 
 test("a tampered text option of the user's system needs trust, like code", async () => {
-  const { schism, write, edit, read } = makeProject()
+  const { schism, write, edit, read } = makeProject({ isIsolated: false })
   const options = "{ ...raft.options, flags: { type: 'text', summary: 'a', default: 'none' } }"
   write('mine.mjs', `import raft from ${RAFT}\nexport default { ...raft, options: ${options} }`)
   await schism('test ./mine.mjs --backend sim --time-limit 3 --rate 30 -o flags=own')
@@ -214,7 +214,7 @@ test("a tampered text option of the user's system needs trust, like code", async
 })
 
 test("a tampered text option of the user's workload needs trust, even if run.json renames the workload", async () => {
-  const { schism, write, edit, read } = makeProject()
+  const { schism, write, edit, read } = makeProject({ isIsolated: false })
   const register = JSON.stringify(
     join(import.meta.dirname, '../../../dist/packed/workloads/register.js'),
   )
