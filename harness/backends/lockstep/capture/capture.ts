@@ -23,8 +23,9 @@ const MAX_BYTES = 2 ** 27
 /** About what the objects of one event take. */
 const EVENT_BYTES = 300
 
-/** The limits for decoding. They suffice for a full capture on a busy host. */
-const DECODER = { threads: 1, memoryBytes: 2 ** 30 }
+/** The memory for decoding. The text of a short packet can be long, because it repeats a prepared statement. */
+const DECODE_BYTES = { least: 2 ** 27, perCapturedByte: 30 }
+/** Enough for a full capture on a busy host. */
 const DECODE_MS = 120_000
 
 const describeDiskCall = ({ action, file, detail, bytes }: DiskCall): string => {
@@ -99,7 +100,9 @@ export class Capture {
   private async decode(): Promise<Partial<DecodedTraffic> & { readonly failure?: string }> {
     if (this.packets.length === 0) return {}
     const file = new URL('./decode-worker.js', import.meta.url)
-    const pool = workerPool<readonly Packet[], DecodedTraffic>(file, DECODER)
+    const captured = Math.min(this.bytes, MAX_BYTES)
+    const memoryBytes = DECODE_BYTES.least + DECODE_BYTES.perCapturedByte * captured
+    const pool = workerPool<readonly Packet[], DecodedTraffic>(file, { threads: 1, memoryBytes })
     const signal = AbortSignal.timeout(DECODE_MS)
     try {
       return await pool.run(maskPackets(this.packets), { signal })

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { runInNewContext } from 'node:vm'
+import { createContext, runInContext } from 'node:vm'
 import fc from 'fast-check'
 import { serialize } from 'pg-protocol'
 import { describe, expect, test } from 'vitest'
@@ -156,9 +156,13 @@ test('no bytes make a protocol throw', () => {
   fc.assert(fc.property(starts, noise, (start, rest) => void read(...start, ...rest)))
 })
 
+const context = createContext()
+
 /** A test's timeout cannot end a loop that never yields. */
 const readOrGiveUp = (...parts: readonly Part[]): readonly string[] =>
-  runInNewContext('work()', { work: () => read(...parts) }, { timeout: 30_000 })
+  runInContext('work()', Object.assign(context, { work: () => read(...parts) }), {
+    timeout: 30_000,
+  })
 
 const GET: Part = ['>', 'GET / HTTP/1.1\r\n\r\n']
 const CHUNKED = 'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n'
