@@ -155,7 +155,7 @@ const describeVerdict = ({ outcome, anomalies, reasons }: VerdictRecord): string
 export const testRow = async ({ workload, store, request, rules }: Row, time: TimeMode) => {
   // A control is as long as the run of a mutant, unless its rules need rare situations. With jitter, each store has a long run.
   const isControlLong =
-    time !== 'virtual' || [transactions.lists, transactions.rows].includes(store)
+    time !== 'virtual' || [stores['list-append'], stores['rw-register']].includes(store)
   const run = (promise: ConsistencyModel, bug?: string) =>
     runStore({
       time,
