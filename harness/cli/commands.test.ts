@@ -290,7 +290,7 @@ describe('the CLI', () => {
     [['serve', '--store', join(folder, 'history.jsonl')], /history\.jsonl is not a store/],
     [['runs', '--outcome', 'vald'], /--outcome vald: unknown; did you mean "valid"\?/],
     [['runs', '--since', 'soon'], /--since soon: expected a duration such as 2h/],
-    [['show', '2027', '--store', store], /no run "2027"; "schism runs" lists them/],
+    [['show', '1999', '--store', store], /no run "1999"; "schism runs" lists them/],
     [
       ['diff', 'latest'],
       /^too few arguments: expected schism diff <run> <other>, as in "schism diff /,
