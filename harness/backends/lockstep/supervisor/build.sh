@@ -13,4 +13,8 @@ library="$compile -O2 -fPIC -shared -nostdlib -fno-stack-protector -Wl,--build-i
 
 $library -o "$output/vdso.so" guest/vdso.c $processor.ld -Wl,-T,guest/vdso.ld,--hash-style=both,-soname=linux-vdso.so.1
 $library -o "$output/preload.so" guest/preload.c
-$compile -O1 "$@" -o "$output/supervisor" ./*.c snapshot/*.c $processor*.c
+# Compiling the shared header only once saves a fifth of the time.
+echo '#include "supervisor.h"' >"$output/shared.h"
+$compile -O1 -iquote . "$@" -x c-header "$output/shared.h" -o "$output/shared.h.gch"
+$compile -O1 -pipe -iquote . -include "$output/shared.h" "$@" -o "$output/supervisor" ./*.c snapshot/*.c $processor*.c
+rm "$output/shared.h" "$output/shared.h.gch"
