@@ -34,6 +34,7 @@ export const createParser = (
   // yargs lays out the help for every command line, which takes far longer than parsing it.
   const showsHelp = argv.some((word) => word.includes('help') || word === COMPLETION_FLAG)
   const cli = yargs(argv.map((word) => (word === '-' ? DASH_PLACEHOLDER : word)))
+    .detectLocale(false)
     .scriptName('schism')
     // Declared globally, so that yargs does not take the command's name as the value of one of these flags.
     .boolean(Object.keys(commonOptions))
