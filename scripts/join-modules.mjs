@@ -5,14 +5,16 @@
  * Every module keeps its path and has a single instance: the file of a joined module only re-exports it. A user's plug-in
  * therefore shares all classes and state with schism. See `harness/base/packed.ts` for how code finds files.
  *
- * Of the npm packages, only zod is bundled. Every run loads zod in two threads, and its 95 files take four times as long to
- * load as one bundle.
+ * Of the npm packages, only those in `BUNDLED` are joined too.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { root } from './setup.mjs'
 
 const dist = join(root, 'dist')
+
+/** Most commands load these packages. Each has 40 to 150 files, which take four times as long to load as one bundle. */
+const BUNDLED = ['zod', 'yargs', 'execa']
 
 /**
  * The phases in which commands load code. Each pattern matches the modules that a phase loads, together with their imports.
@@ -34,6 +36,8 @@ const loadPhases = {
 }
 
 const toModuleName = (file) => relative(dist, file).replaceAll(sep, '/').replace(/\.js$/, '')
+
+const isInPackage = (file) => toModuleName(file).includes('/node_modules/')
 
 /** The compiler leaves the output of a deleted source behind. */
 const hasSource = (file) => existsSync(join(root, `${toModuleName(file)}.ts`))
@@ -83,6 +87,18 @@ const joinedNames = new Map()
 /** The modules that use `import.meta`. */
 const usesImportMeta = new Set()
 
+/** Matches a file that only re-exports from joined files. The groups are the name of its default export, and the file that has it. */
+const RE_EXPORTED_DEFAULT = /\b([\w$]+) as default\b[^}]*\} from "[./]*(joined\/[^"]+)"/
+
+/** For `importDefault` in `harness/base/packed.ts`. */
+const listJoinedDefaults = (bundle) =>
+  Object.fromEntries(
+    Object.values(bundle).flatMap(({ fileName, code, moduleIds }) => {
+      const [, name, file] = (moduleIds.length === 0 && RE_EXPORTED_DEFAULT.exec(code)) || []
+      return file === undefined ? [] : [[fileName, [file, name]]]
+    }),
+  )
+
 const schism = {
   name: 'schism',
   // Rewrites `import.meta` so that it still names the module's original location. The new paths are relative to `joined/`, so
@@ -90,6 +106,7 @@ const schism = {
   transform: {
     filter: { code: 'import.meta.' },
     handler: (code, file) => {
+      if (isInPackage(file)) return undefined
       usesImportMeta.add(file)
       const url = (path) => `new URL(${JSON.stringify(path)}, import.meta.url)`
       const path = (to) => `toPath(${url(`../../${relative(dist, to).replaceAll(sep, '/')}`)})`
@@ -119,18 +136,34 @@ const schism = {
     for (const { fileName, moduleIds } of Object.values(bundle))
       if (!fileName.startsWith('joined/') && moduleIds.some((file) => usesImportMeta.has(file)))
         throw new Error(`${fileName} uses import.meta outside joined/, where its paths are wrong`)
+    const source = JSON.stringify(listJoinedDefaults(bundle))
+    this.emitFile({ type: 'asset', fileName: 'defaults.json', source })
   },
 }
 
 const isZod = (file) => toModuleName(file).includes('/node_modules/zod/')
 
+/** To import CommonJS, Node first parses every file that it re-exports. That doubles the time that bullmq takes to load. */
+const requireBullmq = {
+  name: 'require-bullmq',
+  transform: {
+    filter: { code: /from ['"]bullmq['"]/ },
+    handler: (code) =>
+      code.replace(/import (\{[^}]*\}) from ['"]bullmq['"]/, "const $1 = require('bullmq')"),
+  },
+}
+
 export const joinedModules = {
   input: Object.fromEntries(files.map((file) => [toModuleName(file), file])),
   platform: 'node',
   external: (name, from, isResolved) =>
-    from !== undefined && !isResolved && !name.startsWith('.') && name !== 'zod',
+    from !== undefined &&
+    !isResolved &&
+    !name.startsWith('.') &&
+    !BUNDLED.includes(name) &&
+    !isInPackage(from),
   preserveEntrySignatures: 'allow-extension',
-  plugins: [schism],
+  plugins: [schism, requireBullmq],
   output: {
     dir: 'dist/packed',
     chunkFileNames: 'joined/[name].js',

@@ -9,7 +9,11 @@ export const pluralize = (number: number, noun: string): string =>
   `${number} ${noun}${number === 1 ? '' : 's'}`
 
 /** Formats a count with separators: `12,000`. */
-export const formatCount = (number: number): string => number.toLocaleString('en-US')
+export const formatCount = (number: number): string =>
+  // The first use of a locale loads its data, which takes 40 ms.
+  Number.isSafeInteger(number)
+    ? String(number).replaceAll(/\B(?=(\d{3})+$)/g, ',')
+    : number.toLocaleString('en-US')
 
 /** A time or a duration in ns, as `1.250 s`. */
 export const formatTime = (ns: number): string => `${(ns / 1e9).toFixed(3)} s`

@@ -5,7 +5,6 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, extname, join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import type { CheckerPlugin } from '../../checkers/core/checker.ts'
 import type { Model } from '../../checkers/core/model.ts'
 import type { Fault } from '../plugin/fault.ts'
@@ -14,7 +13,7 @@ import type { System } from '../plugin/system.ts'
 import type { Template } from '../plugin/template.ts'
 import type { ProgramWorkload, Workload } from '../plugin/workload.ts'
 import { UsageError } from './errors.ts'
-import { toRunningFile } from './packed.ts'
+import { importDefault } from './packed.ts'
 import { formatDidYouMean } from './suggestion.ts'
 
 /** Where a user's plug-in comes from. */
@@ -116,11 +115,11 @@ export const listPlugInNames = (kind: keyof Catalog): readonly string[] =>
     /^export (default\b|\{[^}]*\bas default\b)/m.test(readFileSync(path, 'utf8')) ? [name] : [],
   )
 
-const modules = new Map<string, Promise<{ readonly default?: unknown }>>()
+const modules = new Map<string, Promise<unknown>>()
 
 const load = async <T>(path: string): Promise<T | undefined> => {
-  if (!modules.has(path)) modules.set(path, import(pathToFileURL(toRunningFile(path)).href))
-  return (await modules.get(path)!).default as T | undefined
+  if (!modules.has(path)) modules.set(path, importDefault(path))
+  return (await modules.get(path)) as T | undefined
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Worker threads that run one task at a time. Used by `schism hunt`, `ci`, `check` and `serve`. */
+import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import type { MessagePort } from 'node:worker_threads'
-import { Piscina } from 'piscina'
 import { isIsolated } from './isolation.ts'
 
 export interface WorkerPoolOptions {
@@ -35,6 +35,8 @@ export const workerPool = <Task, Result>(
   { threads, memoryBytes }: WorkerPoolOptions,
 ): WorkerPool<Task, Result> => {
   if (!isIsolated()) return createInlinePool(file)
+  // Many commands start no thread, and loading the library takes a tenth of their start.
+  const { Piscina } = createRequire(import.meta.url)('piscina') as typeof import('piscina')
   const pool = new Piscina<Task, Result>({
     filename: fileURLToPath(file),
     minThreads: 0,

@@ -38,7 +38,7 @@ export const formatDuration = (ms: number): string => {
 
 /** `a`, `a and b`, `a, b and c`. */
 export const formatList = (items: readonly string[]): string =>
-  new Intl.ListFormat('en-GB').format(items)
+  items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
 
 /** Control, invisible and bidirectional characters, lone surrogates, and line separators. */
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu
