@@ -31,7 +31,7 @@ export interface LocalExecutorOptions extends ExecutorOptions {
   readonly jobs?: number | undefined
   /** A run that takes longer counts as lost, ms; absent: the backend's generous default. */
   readonly deadlineMs?: number | undefined
-  /** Receives the events of every run. If set, all runs execute in child processes, so that they can be killed. */
+  /** Receives the events of every run. If set, even a job with a watcher gets a child process, so that it can be killed. */
   readonly observer?: RunObserver | undefined
 }
 
@@ -88,17 +88,29 @@ export class LocalExecutor implements Executor {
       const { observer } = this.options
       // Runs on real hosts need the terminal too, because their fault commands may prompt for a password.
       const needsTerminal = watcher !== undefined || backends[backend].isExternal
-      if ((!isIsolated() || (needsTerminal && !job.commit)) && !observer && !host)
-        return this.inTurn(() => this.runHere(job, { ...watcher, ...options, signal })).catch(
-          (error: unknown) => failedResult(job, classifyError(error)),
-        )
+      const isHere = !host && (!isIsolated() || (needsTerminal && !job.commit && !observer))
+      const context = { ...watcher, ...this.observeHere(job), ...options, signal }
       observer?.onStart(job)
-      const result = await this.runInChild(job, options, signal, host && { host, watcher }).catch(
-        (error: unknown) => failedResult(job, classifyError(error)),
-      )
+      const running = isHere
+        ? this.inTurn(() => this.runHere(job, context))
+        : this.runInChild(job, options, signal, host && { host, watcher })
+      const result = await running.catch((error) => failedResult(job, classifyError(error)))
       observer?.onEnd(job, result)
       return result
     })
+  }
+
+  /** Gives the observer what a child process would send it. */
+  private observeHere(job: Job): RunWatcher {
+    const { observer } = this.options
+    if (observer === undefined) return {}
+    const progress: RunWatcher['progress'] = {
+      printLine: this.printLine,
+      handleEvent: (event) => void (event.process === 'nemesis' && observer.onEvent(job, event)),
+      start: () => {},
+      stop: () => {},
+    }
+    return { progress }
   }
 
   private async runHere(job: Job, context: JobContext): Promise<RunResult> {

@@ -45,6 +45,8 @@ test('the race example fails with the documented output, and the other examples 
     '--reporter=json',
     '--testTimeout=120000',
     '--no-isolate',
+    '--maxWorkers=1',
+    '--execArgv=--no-opt',
   )
   const { numPassedTests, testResults } = JSON.parse(stdout) as {
     numPassedTests: number

@@ -83,8 +83,9 @@ export const announceStarts = (folder: string) => ({ STARTED_FILE: join(folder, 
 
 /** Runs a command in this process, or in a child process if it is to get a real signal. */
 const execute = async (scenario: Scenario, args: readonly string[], isSignalReal = false) => {
-  // A real `bisect` starts new processes for each commit.
-  const isIsolated = args[0] === 'bisect' && scenario === scenarios.violation
+  // A real `bisect` starts new processes for each commit. With a queue, that is up to the worker.
+  const isIsolated =
+    args[0] === 'bisect' && scenario === scenarios.violation && !args.includes('--queue')
   if (!scenario.isInterrupted) return commandIn({ cwd, env: queueEnv, isIsolated })(...args)
   const { STARTED_FILE } = announceStarts(cwd)
   rmSync(STARTED_FILE, { force: true })

@@ -106,7 +106,8 @@ export const runExamples = async (
   }`
   writeFileSync(join(project, 'all.mjs'), [fail, ...lines].join('\n'))
   const options = { cwd: project, reject: false, all: true, timeout: timeoutMs } as const
-  const { failed, timedOut, all } = await execa(process.execPath, ['all.mjs'], options)
+  // Each example runs once, so optimizing its code would cost more than it saves.
+  const { failed, timedOut, all } = await execa(process.execPath, ['--no-opt', 'all.mjs'], options)
   if (timedOut) return `The examples did not end: one leaves a timer or a connection open.\n${all}`
   return failed ? all : undefined
 }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
+import { withoutIsolation } from '../../testing/built.ts'
 import { readGuide, runGuideStep } from '../../testing/guide.ts'
 import type { RunEvent } from './events.ts'
 
@@ -21,7 +22,8 @@ test('the examples of docs/guides/library-runs.md pass, and their processes end 
   symlinkSync(root, join(folder, 'node_modules/schism'))
   const steps = readGuide('guides/library-runs.md').flatMap((section) => section.steps)
   expect(steps).toHaveLength(6)
-  for (const step of steps) await runGuideStep(step, folder)
+  // The tests below give their runs child processes.
+  for (const step of steps) await withoutIsolation(() => runGuideStep(step, folder))
 })
 
 test('an aborted run heals its fault, and rejects with the violation that it has shown so far', async () => {
