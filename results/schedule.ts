@@ -127,8 +127,29 @@ const plannedCall = z.strictObject({
   value: json.refine((value) => !JSON.stringify(value).includes('"toString":'), {
     error: 'found a field "toString": expected another name',
   }),
+  /** Present for an action of a test. The run computes the input from these, and `value` only shows what it once was. */
+  choices: z
+    .strictObject({
+      id: count,
+      random: z.array(z.union([z.number(), z.tuple([z.number(), count])])).exactOptional(),
+      after: count.exactOptional(),
+    })
+    .exactOptional(),
 })
 export type PlannedCall = z.infer<typeof plannedCall>
+
+/** Copies a call for a plan, without the fields that only a record of it has. */
+export const toPlannedCall = (
+  { thread, f, key, value, choices }: PlannedCall,
+  at: number,
+): PlannedCall => ({
+  at,
+  thread,
+  f,
+  ...(key !== undefined && { key }),
+  value,
+  ...(choices && { choices }),
+})
 
 /** A fault schedule, as `--plan FILE` reads it and `run.json` keeps it. */
 export const schedule = z.strictObject({

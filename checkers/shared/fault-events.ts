@@ -141,6 +141,16 @@ export type FaultRecord =
       readonly reason: string
     }
 
+/** All that decides the input of a call, beside the results of earlier calls. */
+export type CallChoices = {
+  /** The call's number. A retry has that of the call which it repeats. */
+  readonly id: number
+  /** The random values, in order. One that has picked an earlier call comes with the `id` of that call. */
+  readonly random?: (number | [value: number, picked: number])[]
+  /** The `id` of the last call without which the input would have been another. */
+  readonly after?: number
+}
+
 /** `value` of a nemesis `info` event with `f: 'observe'`. */
 export type Observation =
   /** The nodes that report themselves as leader. Recorded whenever this set changes. */
@@ -203,6 +213,8 @@ export type Observation =
   | { readonly kind: 'setup'; readonly definitions: Readonly<Record<string, string>> }
   /** The statements that the client sent for the operation with this `index`. */
   | { readonly kind: 'sent'; readonly operation: number; readonly statements: readonly string[] }
+  /** What has decided the input of the operation with this `index`. */
+  | { readonly kind: 'choices'; readonly operation: number; readonly choices: CallChoices }
   /** A Maelstrom program printed something that is not a valid message. */
   | { readonly kind: 'protocol-error'; readonly node: string; readonly message: string }
   /** The system did not recover, and the log of a node that still runs has this error. */

@@ -21,6 +21,18 @@ import type { Random, Stream } from '../plugin/random.ts'
 export const random = (seed: number): Random => {
   const generator = xoroshiro128plus(seed | 0)
   const int = (from: number, to: number): number => uniformInt(generator, from, to)
+  return {
+    seed,
+    int,
+    float: () => uniformFloat64(generator),
+    ...deriveFromInt(int),
+    fork: (label) =>
+      random(createHash('sha256').update(`${seed}/${label}`).digest().readInt32LE(0)),
+  }
+}
+
+/** The methods of `Random` that only draw integers. */
+export const deriveFromInt = (int: Random['int']): Pick<Random, 'pick' | 'shuffle'> => {
   const shuffle = <T>(items: readonly T[]): T[] => {
     const shuffled = [...items]
     for (let last = shuffled.length - 1; last > 0; last--) {
@@ -30,16 +42,11 @@ export const random = (seed: number): Random => {
     return shuffled
   }
   return {
-    seed,
-    int,
-    float: () => uniformFloat64(generator),
     pick: (items) => {
       if (items.length === 0) throw new RangeError('pick from no items')
       return items[int(0, items.length - 1)]!
     },
     shuffle,
-    fork: (label) =>
-      random(createHash('sha256').update(`${seed}/${label}`).digest().readInt32LE(0)),
   }
 }
 

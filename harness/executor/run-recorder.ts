@@ -1,6 +1,6 @@
 /** Collects the recording of one run (`plugin/recording.ts`). */
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
-import type { Json, Observation } from '../../checkers/shared/fault-events.ts'
+import type { CallChoices, Json, Observation } from '../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import type { RecordedEvent, RecordedOperation, Recording } from '../plugin/recording.ts'
 import type { RunProgress } from '../run/progress.ts'
@@ -10,6 +10,8 @@ export class RunRecorder {
   private readonly calls: RecordedOperation[] = []
   /** The invocation that each process waits for. */
   private readonly open = new Map<number, HistoryEvent>()
+  /** By the index of an invocation. */
+  private readonly choices = new Map<number, CallChoices>()
   private isInMainPhase = false
   /** When the main phase began, ns. */
   private start = 0
@@ -28,7 +30,7 @@ export class RunRecorder {
       stop: () => progress.stop(),
       printLine: (line) => progress.printLine(line),
       handleEvent: (event) => {
-        if (event.process === 'nemesis') this.notePhase(event)
+        if (event.process === 'nemesis') this.noteObservation(event)
         else if (this.isInMainPhase) this.noteCall(event.process, event)
         progress.handleEvent(event)
       },
@@ -41,8 +43,9 @@ export class RunRecorder {
     return { events: events.sort(byTime), calls: this.calls.sort(byTime) }
   }
 
-  private notePhase({ value, time }: HistoryEvent): void {
+  private noteObservation({ value, time }: HistoryEvent): void {
     const seen = value as Observation | undefined
+    if (seen?.kind === 'choices') this.choices.set(seen.operation, seen.choices)
     if (seen?.kind !== 'phase') return
     this.isInMainPhase = seen.phase === 'main'
     if (this.isInMainPhase) this.start = time
@@ -50,13 +53,14 @@ export class RunRecorder {
 
   private noteCall(process: number, event: HistoryEvent): void {
     if (event.type === 'invoke') return void this.open.set(process, event)
-    const { time, f, key, value } = this.open.get(process)!
+    const { index, time, f, key, value } = this.open.get(process)!
     this.calls.push({
       at: this.toSeconds(time),
       thread: process % this.threads,
       f,
       ...omitUndefined({ key: key as string | number | undefined }),
       value: (value ?? null) as Json,
+      ...omitUndefined({ choices: this.choices.get(index) }),
       endS: this.toSeconds(event.time),
       outcome: event.type,
       result: (event.value ?? null) as Json,

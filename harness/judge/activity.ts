@@ -4,6 +4,7 @@ import type { History } from '../../checkers/core/history/history.ts'
 import {
   type Episode,
   type FaultRecord,
+  findObservations,
   type Json,
   readEpisodes,
   readObservations,
@@ -11,6 +12,7 @@ import {
 } from '../../checkers/shared/fault-events.ts'
 import type { ExpectedAssertion } from '../../results/assertions.ts'
 import { backendTraits } from '../../results/backends.ts'
+import { omitUndefined } from '../../results/defined.ts'
 import { readRunEvents } from '../../results/report/run-events.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import type { PlannedCall } from '../../results/schedule.ts'
@@ -115,6 +117,9 @@ const listEpisodeTimes = (history: History): readonly EpisodeTimes[] => {
 const listCalls = ({ concurrency }: RunRecord, history: History): readonly RecordedCall[] => {
   const begun = findStartOf(history, 'main') ?? 0
   const over = findStartOf(history, 'recovery') ?? Number.POSITIVE_INFINITY
+  const choices = new Map(
+    findObservations(history, 'choices').map((one) => [one.operation, one.choices]),
+  )
   return [...history.operations()]
     .map(({ invoke }) => invoke)
     .filter(({ time }) => time >= begun && time < over)
@@ -125,5 +130,6 @@ const listCalls = ({ concurrency }: RunRecord, history: History): readonly Recor
       f,
       ...(key === undefined ? {} : { key: key as string | number }),
       value: value as Json,
+      ...omitUndefined({ choices: choices.get(index) }),
     }))
 }

@@ -1,6 +1,7 @@
 /** Workloads: what clients do in a run, and which checkers judge the history. */
 import type { Checker } from '../../checkers/core/checker.ts'
 import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
+import type { CallChoices } from '../../checkers/shared/fault-events.ts'
 import type { Client, OpenClient } from './client.ts'
 import type { DataType } from './data-types.ts'
 import type { Generator } from './generator.ts'
@@ -28,6 +29,13 @@ export interface Plan<C extends Call = Call> {
    * handwritten plan can contain such calls, and the system must not be blamed for how its client handles them.
    */
   guard?(client: Client<C>): Client<C>
+  /** For inputs that depend on earlier results. Plans then store the choices behind a call, and not only its value. */
+  readonly choices?: {
+    /** Is called as a call begins. Returns undefined if its value does not come from choices. */
+    record(call: C, invocation: HistoryEvent<C>): CallChoices | undefined
+    /** Returns the call that these choices give now; undefined if they give none. */
+    replay(f: string, choices: CallChoices): C | undefined
+  }
   /** The checkers, keyed by their names in the verdict. */
   readonly checkers: Readonly<Record<string, Checker<C>>>
 }

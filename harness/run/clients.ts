@@ -39,10 +39,16 @@ export const runClients = async (context: ClientsContext): Promise<Generator | u
   return undefined
 }
 
-/** Records malformed answers and the statements of operations as observations. */
+/** Records the choices behind calls, malformed answers and the statements of operations as observations. */
 export const recordClientReports = (
   recorder: Recorder,
-): Pick<InterpreterOptions<Call>, 'onMalformed' | 'onSent'> => ({
+  plan?: Plan,
+): Pick<InterpreterOptions<Call>, 'onInvoke' | 'onMalformed' | 'onSent'> => ({
+  onInvoke: (call, invocation) => {
+    const choices = plan?.choices?.record(call, invocation)
+    if (choices)
+      recorder.recordObservation({ kind: 'choices', operation: invocation.index, choices })
+  },
   onMalformed: ({ index: operation, f, node = '' }, message) =>
     recorder.recordObservation({ kind: 'malformed-answer', operation, f, node, message }),
   onSent: ({ index: operation }, statements) =>
@@ -114,8 +120,24 @@ const withIdleThreads = (inner: Generator, gate: Gate): Generator => ({
   },
 })
 
+/** Computes the input of each planned call when it is due, from the results that this run has had so far. */
+const withReplayedChoices = (inner: Generator, plan: Plan): Generator => ({
+  step(context) {
+    const step = inner.step(context)
+    if (step.kind === 'done') return step
+    const next = withReplayedChoices(step.next, plan)
+    if (step.kind === 'pending' || step.at > context.time) return { ...step, next }
+    const { choices, ...literal } = step.call as Call & Pick<PlannedCall, 'choices'>
+    const call = choices && plan.choices ? plan.choices.replay(literal.f, choices) : literal
+    return call ? { ...step, call, next } : { kind: 'pending', until: context.time, next }
+  },
+  update() {
+    return this
+  },
+})
+
 const runScript = async (context: ClientsContext, calls: readonly PlannedCall[]): Promise<void> => {
-  const { run, clock, interpreter, injector, signal } = context
+  const { run, plan, clock, interpreter, injector, signal } = context
   const begun = clock.now()
   // Times are rounded to whole nanoseconds, so that a replayed call starts at exactly its recorded time.
   const steps = calls.map(({ at, thread, ...call }) => ({
@@ -123,7 +145,8 @@ const runScript = async (context: ClientsContext, calls: readonly PlannedCall[])
     thread,
     call,
   }))
-  await interpreter.run(script(steps), signal, { until: begun + seconds(run.timeLimitS) })
+  const until = begun + seconds(run.timeLimitS)
+  await interpreter.run(withReplayedChoices(script(steps), plan), signal, { until })
   const faultsEnd = begun + seconds(findEndOfPlannedFaults(run))
   if (clock.now() < faultsEnd) await sleep(clock, Math.ceil(faultsEnd - clock.now()), signal)
   const late = injector.findLateEpisodes(signal)

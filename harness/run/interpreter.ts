@@ -35,6 +35,8 @@ export interface InterpreterOptions<C extends Call> {
   readonly record: (event: NewEvent<C>) => HistoryEvent<C>
   /** Checks the form of each answer; absent: any answer is recorded as it is. */
   readonly checkShape?: ShapeCheck | undefined
+  /** Called for each call, after its invocation was recorded in the history. */
+  readonly onInvoke?: (call: C, invocation: HistoryEvent<C>) => void
   /** Called for each malformed answer, after its operation's completion was recorded. */
   readonly onMalformed?: (invocation: HistoryEvent<C>, message: string) => void
   /** Called with the statements that a client reports for an operation, after its completion was recorded. */
@@ -222,6 +224,7 @@ export class Interpreter<C extends Call> {
     if (thread.cancelTimeout === undefined) this.startTimeout(thread)
     const event = this.record(createEvent(thread, call, 'invoke', call.value, time))
     thread.invocation = event
+    if (this.record === this.options.record) this.options.onInvoke?.(call, event)
     if (thread.connection !== undefined) this.perform(thread, thread.connection, call)
     else void this.openAndPerform(thread, thread.callCount, call)
     return event

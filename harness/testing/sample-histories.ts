@@ -76,6 +76,7 @@ const observations: readonly Observation[] = [
   { kind: 'malformed-answer', operation: 0, f: 'read', node: 'n1', message: 'a text' },
   { kind: 'setup', definitions: { t: 'CREATE TABLE t' } },
   { kind: 'sent', operation: 0, statements: ['SELECT FROM t'] },
+  { kind: 'choices', operation: 0, choices: { id: 1 } },
   { kind: 'protocol-error', node: 'n1', message: 'printed a text' },
   { kind: 'assertion', node: 'n1', message: 'one leader', details: '{}', isFromSdk: true },
   { kind: 'logged-error', node: 'n1', logLine: 'error' },

@@ -40,6 +40,8 @@ export interface StoreRun {
   readonly request?: Partial<RunRequest>
   /** Called when the main phase is over. */
   readonly onQuiet?: () => void
+  /** Gets each event of the history. */
+  readonly onEvent?: (event: HistoryEvent) => void
 }
 
 /** How long a request, an answer or a step of a store takes: a call takes 0.1 ms, as on the supervisor's virtual time. */
@@ -136,7 +138,10 @@ export const runStore = async (given: StoreRun): Promise<VerdictRecord> => {
     environment,
     log: { append: (event) => void events.push(event), flush: () => {}, close: () => {} },
     onReady: () => {},
-    onEvent: ({ value }) => Object(value).phase === 'recovery' && given.onQuiet?.(),
+    onEvent: (event) => {
+      given.onEvent?.(event)
+      if (Object(event.value).phase === 'recovery') given.onQuiet?.()
+    },
     printLine: () => {},
     signal: new AbortController().signal,
   })

@@ -66,7 +66,10 @@ export interface InputContext {
 export type Action<Input = unknown, Setup = unknown, Client = unknown> =
   | ((app: App<Setup, Client>, id: number) => unknown)
   | {
-      /** Draws the input, as JSON. The history records it before the call, so it is known even if no answer comes. */
+      /**
+       * Draws the input, as JSON. The history records it before the call, so it is known even if no answer comes. It must depend
+       * only on its argument, because schism calls it several times, and again in a replay.
+       */
       input?(context: InputContext): Input
       run(app: App<Setup, Client>, input: NoInfer<Input>): unknown
       /** How often it is called, relative to the others. Default: 1. */

@@ -1,23 +1,22 @@
 /** The workload of a test: it draws calls of the actions and queries, and asks the final queries until the system has settled. */
-import { isDeepStrictEqual } from 'node:util'
 import type { Call, HistoryEvent, Operation } from '../../../checkers/core/history/history.ts'
 import { UnsupportedOperationError } from '../../../checkers/core/model.ts'
 import { createActionsChecker } from '../../../checkers/data-types/invariants/actions.ts'
-import { type ActionCall, toActionCall } from '../../../checkers/data-types/invariants/calls.ts'
+import { toActionCall } from '../../../checkers/data-types/invariants/calls.ts'
 import {
   measureHeldMs,
   measureUnchangedMs,
   STABLE_MS,
 } from '../../../checkers/data-types/invariants/settling.ts'
 import { createStatsChecker } from '../../../checkers/run/stats.ts'
+import type { CallChoices } from '../../../checkers/shared/fault-events.ts'
 import { INVARIANT_PREFIX } from '../../../results/outcome.ts'
 import { milliseconds } from '../../base/clock.ts'
-import { collectErrorMessages, DefiniteError, messageOf, UsageError } from '../../base/errors.ts'
 import type { Generator } from '../../plugin/generator.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Plan } from '../../plugin/workload.ts'
 import { later, once, sequence } from '../../run/generators/index.ts'
-import { toJson } from './client.ts'
+import { type InputSource, Inputs } from './inputs.ts'
 import type { Action, InputContext, Invariant, TestDefinition } from './types.ts'
 
 /** The share of calls that repeat a recent one, for an action whose retries an invariant judges. */
@@ -25,21 +24,26 @@ const RETRY_SHARE = 0.25
 const RECENT_CALLS = 4
 /** A system that still makes progress gets this many settling times. */
 const MAX_SETTLING_TIMES = 10
-const TRIAL_DRAWS = 20
 /** The pause between two rounds of final queries. It grows while no answer changes, because a hunt pays for each round in each run. */
 const POLL_MS = { shortest: 500, longest: 5000 }
 
 /** The operations that have ended so far. */
 class Journal {
   readonly actions: Operation[] = []
-  readonly calls: ActionCall[] = []
+  readonly inputs = new Inputs()
   /** The answers to queries since the final phase began. */
   answers: Operation[] = []
-  /** False in a run whose calls come from a plan. */
-  hasDrawn = false
+  /** The latest call of each process, with its number. */
+  readonly latest = new Map<HistoryEvent['process'], { call: Call; id: number | undefined }>()
   private readonly open = new Map<HistoryEvent['process'], HistoryEvent>()
 
   constructor(private readonly test: TestDefinition) {}
+
+  record(call: Call, { process }: HistoryEvent): CallChoices | undefined {
+    const choices = this.inputs.record(call)
+    this.latest.set(process, { call, id: choices?.id })
+    return choices
+  }
 
   observe(event: HistoryEvent): void {
     if (event.type === 'invoke') return void this.open.set(event.process, event)
@@ -51,16 +55,14 @@ class Journal {
     this.open.delete(event.process)
     if (Object.hasOwn(this.test.actions, event.f)) {
       this.actions.push(operation)
-      this.calls.push(toActionCall(operation))
+      this.inputs.add(toActionCall(operation), this.latest.get(event.process)?.id)
     } else if (event.type === 'ok') this.answers.push(operation)
   }
 }
 
-interface Source {
-  readonly f: string
+interface Source extends InputSource {
   readonly weight: number
-  readonly isRetried: boolean
-  input(context: InputContext): unknown
+  readonly isQuery?: true
 }
 
 const describeAction = (action: Action) => (typeof action === 'function' ? { run: action } : action)
@@ -79,7 +81,9 @@ const listSources = ({ actions, invariants = {} }: TestDefinition): readonly Sou
       isRetried: retried.includes(f),
     })),
     ...Object.entries(invariants).flatMap(([f, { query, settling }]) =>
-      query && !settling ? [{ f, weight: 1, isRetried: false, input: () => null }] : [],
+      query && !settling
+        ? [{ f, weight: 1, isRetried: false, isQuery: true as const, input: () => null }]
+        : [],
     ),
   ]
 }
@@ -91,31 +95,13 @@ interface DrawState {
   readonly unanswered: readonly Call[]
 }
 
-/** As text, the context would give all calls the same input, and a correct application would seem to repeat their effect. */
-const NOT_TEXT = {
-  [Symbol.toPrimitive]: (): never => {
-    throw new Error(
-      'it gets an object, and uses that as text or as a number; expected ({ id }) => …',
-    )
-  },
-}
-
-const drawInput = (source: Source, context: InputContext): unknown => {
-  try {
-    const input = source.input({ ...context, ...NOT_TEXT })
-    if (input instanceof Promise) throw new Error('it returned a promise, expected the input')
-    return toJson(input)
-  } catch (error) {
-    throw new UsageError(`actions.${source.f}.input: ${messageOf(error)}`)
-  }
-}
-
 const generateCalls = (sources: readonly Source[], seed: Random, journal: Journal): Generator => {
   const ends = sources.map((_, at) =>
     sources.slice(0, at + 1).reduce((sum, { weight }) => sum + weight, 0),
   )
-  const draw = ({ id, recent, unanswered }: DrawState): readonly [Call, DrawState] => {
-    journal.hasDrawn = true
+  const draw = ({ id: least, recent, unanswered }: DrawState): readonly [Call, DrawState] => {
+    // The probe at the end of a run may follow the calls of a plan.
+    const id = journal.inputs.findUnusedId(least)
     const random = seed.fork(String(id))
     const point = random.float() * ends.at(-1)!
     const source = sources[ends.findIndex((end) => point < end)]!
@@ -125,7 +111,9 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
       const call = unanswered.find(isSame) ?? random.pick(earlier)
       return [call, { id: id + 1, recent, unanswered: unanswered.filter((one) => one !== call) }]
     }
-    const call = { f: source.f, value: drawInput(source, { random, id, calls: journal.calls }) }
+    const call = source.isQuery
+      ? { f: source.f, value: null }
+      : journal.inputs.draw(source, id, random)
     const oldest = earlier.at(-RECENT_CALLS)
     const kept = source.isRetried ? [...recent.filter((one) => one !== oldest), call] : recent
     return [call, { id: id + 1, recent: kept, unanswered }]
@@ -136,9 +124,10 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
       const [call, next] = draw(state)
       return { kind: 'call', call, at: time, thread, next: from(next) }
     },
-    update(_, { type, f, value }) {
-      if (type !== 'info' || !state.recent.some((call) => call.f === f)) return this
-      return from({ ...state, unanswered: [...state.unanswered, { f, value }] })
+    update(_, { type, f, process }) {
+      const call = journal.latest.get(process)?.call
+      if (type !== 'info' || call?.f !== f || !state.recent.some((one) => one.f === f)) return this
+      return from({ ...state, unanswered: [...state.unanswered, call] })
     },
   })
   return from({ id: 1, recent: [], unanswered: [] })
@@ -219,102 +208,25 @@ const generateFinalQueries = (test: TestDefinition, journal: Journal, settleMs: 
   return round()
 }
 
-/** Whether an action draws its input from earlier calls. */
-const readsCalls = ({ input }: Source, random: Random): boolean => {
-  let hasRead = false
-  for (let id = 1; id <= TRIAL_DRAWS; id++) {
-    const context = { id, random: random.fork(String(id)) }
-    const get = (): readonly ActionCall[] => {
-      hasRead = true
-      return []
-    }
-    collectErrorMessages(() =>
-      input(Object.defineProperty(context, 'calls', { get }) as InputContext),
-    )
-  }
-  return hasRead
-}
-
-const listLeaves = (value: unknown): readonly unknown[] =>
-  typeof value === 'object' && value !== null ? Object.values(value).flatMap(listLeaves) : [value]
-
-/** Whether an input refers to something that an acknowledged call of another action has sent or returned. */
-const hasOrigin = ({ f, value }: Call, calls: readonly ActionCall[]): boolean => {
-  const leaves = listLeaves(value)
-  // Numbers are equal by chance more often than names.
-  const names = leaves.filter((leaf) => typeof leaf === 'string')
-  const wanted = new Set((names.length > 0 ? names : leaves).map(String))
-  return calls.some(
-    ({ action, outcome, input, result }) =>
-      action !== f &&
-      outcome === 'ok' &&
-      listLeaves([input, result]).some((leaf) => wanted.has(String(leaf))),
-  )
-}
-
-/** An input that picks one of n calls shows a given one within this many times n draws, almost surely. */
-const DRAWS_PER_CALL = 12
-
-/** Whether the action could pick what this input refers to, given these calls. It may want an order that is paid, not only placed. */
-const couldDraw = (
-  { value }: Call,
-  source: Source,
-  calls: readonly ActionCall[],
-  random: Random,
-): boolean => {
-  const known = new Set(calls.flatMap(({ input, result }) => listLeaves([input, result])))
-  const shared = listLeaves(value).filter((leaf) => known.has(leaf))
-  const ids = shared.filter((leaf) => typeof leaf === 'string' && /\d/.test(leaf))
-  const wanted = ids.length > 0 ? ids : shared
-  // An input may spell its origin differently, as in a path. `hasOrigin` is then the only test.
-  if (wanted.length === 0) return true
-  for (let id = 1; id <= DRAWS_PER_CALL * (calls.length + 1); id++) {
-    let drawn: unknown
-    collectErrorMessages(() => {
-      drawn = source.input({ id, random: random.fork(`trial ${id}`), calls })
-    })
-    if (listLeaves(drawn).some((leaf) => wanted.includes(leaf))) return true
-  }
-  return false
-}
-
-/** A minimized plan may keep a call, and drop the one that its input came from. Even a correct application would fail then. */
-const guardOrigins = (
-  test: TestDefinition,
-  random: Random,
-  journal: Journal,
-): NonNullable<Plan['guard']> => {
-  const dependent = listSources(test).filter((source) => readsCalls(source, random))
-  const isPossible = (call: Call): boolean => {
-    const source = dependent.find(({ f }) => f === call.f)
-    if (journal.hasDrawn || source === undefined) return true
-    const { calls } = journal
-    // The workload repeats calls whose input it could no longer draw.
-    const isRetry =
-      source.isRetried &&
-      calls.some(({ action, input }) => action === call.f && isDeepStrictEqual(input, call.value))
-    return hasOrigin(call, calls) && (isRetry || couldDraw(call, source, calls, random))
-  }
-  return (client) => ({
-    ...client,
-    invoke: async (call, signal) => {
-      if (isPossible(call)) return client.invoke(call, signal)
-      throw new DefiniteError('the plan lacks the call that this input came from')
-    },
-  })
-}
-
 export const planTest = (test: TestDefinition, random: Random, settleMs: number): Plan => {
   const journal = new Journal(test)
+  const sources = listSources(test)
   const names = { actions: Object.keys(test.actions), writers: listWriters(test) }
   const invariants = Object.entries(test.invariants ?? {}).map(([name, invariant]) => [
     INVARIANT_PREFIX + name,
     invariant.createChecker({ ...names, name, settleMs }),
   ])
   return {
-    generator: generateCalls(listSources(test), random, journal),
+    generator: generateCalls(sources, random, journal),
     observe: (event) => journal.observe(event),
-    guard: guardOrigins(test, random, journal),
+    choices: {
+      record: (call, invocation) => journal.record(call, invocation),
+      replay: (f, choices) => {
+        const source = sources.find((one) => one.f === f)
+        // The client reports an action that the test does not have.
+        return source ? journal.inputs.replay(source, choices) : { f, value: null }
+      },
+    },
     final: () => generateFinalQueries(test, journal, settleMs),
     checkers: {
       ...Object.fromEntries(invariants),

@@ -12,6 +12,7 @@ import {
   fitAimedEpisodes,
   type PlannedCall,
   type PlannedEpisode,
+  toPlannedCall,
 } from '../../../results/schedule.ts'
 import { readDeclaredOptions } from '../../base/options.ts'
 import type { Random } from '../../plugin/random.ts'
@@ -53,13 +54,7 @@ export const withCalls = (
     ...run,
     schedule: {
       ...schedule,
-      calls: calls.map(({ at, thread, f, key, value }) => ({
-        at,
-        thread,
-        f,
-        ...(key === undefined ? {} : { key }),
-        value,
-      })),
+      calls: calls.map((call) => toPlannedCall(call, call.at)),
     },
   })
 

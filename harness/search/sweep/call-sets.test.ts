@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Json } from '../../../checkers/shared/fault-events.ts'
+import type { CallChoices, Json } from '../../../checkers/shared/fault-events.ts'
+import { toPlannedCall } from '../../../results/schedule.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import { RunRecorder } from '../../executor/run-recorder.ts'
 import type { RecordedOperation } from '../../plugin/recording.ts'
@@ -8,8 +9,8 @@ import { planRun } from '../../run/plan.ts'
 import { Progress } from '../../run/progress.ts'
 import { runInMemory } from '../../run/simulate.ts'
 import { drawRun } from '../hunt/draw.ts'
-import { type CallSet, rebindResults, SampledRun } from './call-sets.ts'
-import { toPlannedCall, toSchedule, toScript } from './script.ts'
+import { type CallSet, SampledRun } from './call-sets.ts'
+import { toSchedule, toScript } from './script.ts'
 
 type Row = readonly [f: string, value: Json, result?: Json, key?: number]
 
@@ -82,17 +83,23 @@ test('a call that the sample retries comes first, and only that is retried', () 
   expect([times(find(sets, 2).after), times(find(sets, 1).after)]).toEqual([[3], []])
 })
 
-test('a call gets the ID that its origin returns in the smaller run', () => {
-  const sets = choose([
+test('a call is prepared by the calls that its input came from, and by theirs', () => {
+  const calls = toCalls([
+    ['create', 'a'],
+    ['create', 'b'],
     ['get', null],
-    ['create', 'a', { id: 17 }],
-    ['cancel', { order: 17 }],
-    ['get', null],
+    ['create', 'c'],
+    ['cancel', 7],
   ])
-  const seen = toCalls([['create', 'a', { id: 1 }]])
-  const rebound = rebindResults(find(sets, 2), seen)!
-  expect([times(rebound.before), rebound.call.value]).toEqual([[1], { order: 1 }])
-  expect(rebindResults(rebound, seen)).toBeUndefined()
+  const origins: readonly Omit<CallChoices, 'id'>[] = [
+    {},
+    {},
+    { after: 1 },
+    {},
+    { random: [[0, 3]] },
+  ]
+  const sample = calls.map((call, at) => ({ ...call, choices: { id: at + 1, ...origins[at] } }))
+  expect(times(find(new SampledRun(sample, ['get']).chooseSets(), 4).before)).toEqual([0, 2])
 })
 
 const catalog = await loadCatalog()

@@ -6,18 +6,14 @@
 import type { RecordedOperation } from '../../plugin/recording.ts'
 import { findSetupCalls } from '../minimize/reductions.ts'
 import {
-  findDataDependencies,
+  isOrigin,
   isRepeat,
-  listLeaves,
-  listReusedResults,
   listValueFeatures,
   MIN_RELATED_SCORE,
-  replaceLeaves,
-  type SampledCall,
   scoreRelation,
 } from './relations.ts'
 
-type Call = SampledCall
+type Call = RecordedOperation
 
 export interface CallSet {
   /** When the system began to serve the sample, s. A program may first have to elect a leader. */
@@ -70,7 +66,7 @@ export class SampledRun {
       ({ outcome, endS }) => outcome !== 'ok' && endS <= (firstOk?.at ?? 0),
     )
     this.readyS = wasRefused ? firstOk!.at : 0
-    const calls = findDataDependencies(recorded.filter(({ at }) => at >= this.readyS))
+    const calls = recorded.filter(({ at }) => at >= this.readyS)
     this.calls = calls
     this.setUp = calls.length === 0 ? [] : (findSetupCalls(calls) as readonly Call[])
   }
@@ -162,13 +158,15 @@ export class SampledRun {
           )
         : related,
     )
-    for (const later of chosen) {
-      const origin = earlier.findLast(
-        (other) => other.at < later.at && listReusedResults(other, later).length > 0,
-      )
-      if (origin !== undefined) chosen.add(origin)
-    }
-    return earlier.filter((other) => chosen.has(other) || this.setUp.includes(other))
+    const origins = new Set([call, ...chosen])
+    // An input may also come from a read, or from a call that was refused.
+    for (const later of origins)
+      for (const other of this.calls)
+        if (other.endS <= later.at && isOrigin(other, later)) origins.add(other)
+    origins.delete(call)
+    return this.calls.filter(
+      (other) => origins.has(other) || (this.setUp.includes(other) && earlier.includes(other)),
+    )
   }
 }
 
@@ -195,44 +193,4 @@ const listFeatures = ({ before, call, rivals }: CallSet): Map<string, number> =>
       rank + (outcome === 'ok' ? 0 : 0.5),
     ]),
   )
-}
-
-/**
- * A smaller run returns other IDs than the sample. This returns the set with the new IDs in its later calls, or undefined if it
- * has them already.
- * @param seen the calls of a run of this set
- */
-export const rebindResults = (
-  set: CallSet,
-  seen: readonly RecordedOperation[],
-): CallSet | undefined => {
-  const earlier = [...set.before, set.call]
-  const all = [...earlier, ...set.rivals.map(({ call }) => call), ...set.after]
-  for (const [place, origin] of earlier.entries()) {
-    const { result = null } = seen[place] ?? {}
-    const changes = new Map(
-      all
-        .slice(place + 1)
-        .flatMap((later) => listReusedResults(origin, later))
-        .flatMap(({ path, value }) => {
-          const now = listLeaves(result).find((leaf) => leaf.path === path)?.value ?? value
-          return now === value ? [] : [[value, now] as const]
-        }),
-    )
-    if (changes.size === 0) continue
-    const rebind = (call: Call, at = Infinity): Call => {
-      if (at === place) return { ...call, result }
-      return at < place || call.f === origin.f
-        ? call
-        : { ...call, value: replaceLeaves(call.value, changes) }
-    }
-    return {
-      ...set,
-      before: set.before.map(rebind),
-      call: rebind(set.call, set.before.length),
-      rivals: set.rivals.map((rival) => ({ ...rival, call: rebind(rival.call) })),
-      after: set.after.map((call) => rebind(call)),
-    }
-  }
-  return undefined
 }

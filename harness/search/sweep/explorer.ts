@@ -15,7 +15,7 @@
 
 import { testsProgram } from '../../../results/backends.ts'
 import type { RunRecord } from '../../../results/run.ts'
-import type { PlannedCall, PlannedEpisode } from '../../../results/schedule.ts'
+import { type PlannedCall, type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
 import type { Catalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Fault } from '../../plugin/fault.ts'
@@ -26,14 +26,13 @@ import { isBefore } from '../../run/schedule/times.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import { type CoverageGoal, type SweepQueue, TaskGroup, toGoalKey } from './agenda.ts'
 import { listRepeatedFaultRuns, listSlowedRuns } from './busy-runs.ts'
-import { type CallSet, isOverwrite, rebindResults, SampledRun } from './call-sets.ts'
+import { type CallSet, isOverwrite, SampledRun } from './call-sets.ts'
 import { listRestartRaces, listRivalCallRaces, ORDER, RESTART } from './orders.ts'
 import {
   findEndOfFaults,
   type NamedFaultPoint,
   type Script,
   toEpisode,
-  toPlannedCall,
   toSchedule,
   toScript,
 } from './script.ts'
@@ -251,8 +250,6 @@ export class Explorer {
 
   /** Returns a better set if this one has not done what its calls did in the sample. */
   private repair(set: CallSet, { calls }: Recording): CallSet | undefined {
-    const rebound = rebindResults(set, calls)
-    if (rebound !== undefined) return rebound
     if (set.call.outcome !== 'ok' || calls[set.before.length]?.outcome === 'ok') return undefined
     const whole = this.sample!.withAllWrites(set)
     return whole.before.length > set.before.length ? whole : undefined

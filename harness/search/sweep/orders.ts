@@ -1,11 +1,12 @@
 /** The small runs in which something else happens while a call stands at one of its points: a rival call, or a restart. */
-import type { PlannedEpisode } from '../../../results/schedule.ts'
+import { type PlannedEpisode, toPlannedCall } from '../../../results/schedule.ts'
+import type { RecordedOperation } from '../../plugin/recording.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CoverageGoal } from './agenda.ts'
 import type { CallSet } from './call-sets.ts'
-import { isRepeat, type SampledCall } from './relations.ts'
-import { type NamedFaultPoint, type Script, toEpisode, toPlannedCall, toScript } from './script.ts'
+import { isRepeat } from './relations.ts'
+import { type NamedFaultPoint, type Script, toEpisode, toScript } from './script.ts'
 
 export const ORDER = 'order of two calls'
 export const RESTART = 'kill'
@@ -43,7 +44,7 @@ const holdFor = (point: NamedFaultPoint, holdS: number): PlannedEpisode => ({
 
 export const listRivalCallRaces = (
   { set, point, isBackground }: HeldCall,
-  isRead: (call: SampledCall) => boolean,
+  isRead: (call: RecordedOperation) => boolean,
 ): readonly RaceScript[] => {
   const script = toScript(set)
   const { at, actsAt = at, pairRank = 0 } = point

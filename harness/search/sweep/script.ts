@@ -1,5 +1,10 @@
 /** Turns a set of calls and some episodes into the schedule of a small run. */
-import type { PlannedCall, PlannedEpisode, Schedule } from '../../../results/schedule.ts'
+import {
+  type PlannedCall,
+  type PlannedEpisode,
+  type Schedule,
+  toPlannedCall,
+} from '../../../results/schedule.ts'
 import type { FaultPoint } from '../../plugin/recording.ts'
 import { roundToTenthMs } from '../minimize/reductions.ts'
 import type { CallSet } from './call-sets.ts'
@@ -26,14 +31,6 @@ export const toEpisode = ({ at, for: length, fault, plan }: NamedFaultPoint): Pl
   for: length,
   fault,
   plan,
-})
-
-export const toPlannedCall = ({ thread, f, key, value }: PlannedCall, at: number): PlannedCall => ({
-  at,
-  thread,
-  f,
-  ...(key !== undefined && { key }),
-  value,
 })
 
 export const toScript = ({ readyS, before, call, after }: CallSet): Script => {
