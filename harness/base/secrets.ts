@@ -5,7 +5,7 @@
 
 type Variables = Readonly<Record<string, string | null | undefined>>
 
-const MASK = '***'
+export const MASK = '***'
 
 const SECRET_NAME =
   /PASSWORD|PASSWD|PASSPHRASE|SECRET|(TOKEN|PASS|CREDENTIALS?)(_|$)|(KEY|AUTH|COOKIE|[^D]PWD|PW)$/i
@@ -15,6 +15,14 @@ const PATH_VARIABLE_NAME = /_(FILE|PATH|DIR)$/i
 /** Whether the name of a variable or an option says that its value is secret. */
 export const isSecretName = (name: string): boolean =>
   SECRET_NAME.test(name.replaceAll('-', '_')) && !PATH_VARIABLE_NAME.test(name)
+
+/** A pattern for the end of the name of a field or a header whose value is secret. A plain `key` or `token` is rather an idempotency key or a fencing token. */
+export const SECRET_FIELD = `(?:${[
+  String.raw`(?:password|passwd|requirepass|secret)[\w-]{0,20}`,
+  'authorization|cookie|jwt',
+  '(?:api|private|access)[-_]?key',
+  '(?:api|access|refresh|id|auth|session|csrf|security)[-_]?token',
+].join('|')})`
 
 const SETTING = String.raw`(?:[\w-]*(?:password|passwd|requirepass|masterauth|secret|token|api[-_]?key)|(?:[\w-]*[-_])?(?:pass|pwd))`
 const BEFORE_VALUE = String.raw`(?<![\w-])(?:${SETTING}=|--${SETTING}\s+)`

@@ -2,6 +2,7 @@
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { CallChoices, Json, Observation } from '../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../results/defined.ts'
+import { ValueMasker } from '../base/value-masker.ts'
 import type { RecordedEvent, RecordedOperation, Recording } from '../plugin/recording.ts'
 import type { RunProgress } from '../run/progress.ts'
 
@@ -12,6 +13,7 @@ export class RunRecorder {
   private readonly open = new Map<number, HistoryEvent>()
   /** By the index of an invocation. */
   private readonly choices = new Map<number, CallChoices>()
+  private readonly masker = new ValueMasker()
   private isInMainPhase = false
   /** When the main phase began, ns. */
   private start = 0
@@ -54,16 +56,18 @@ export class RunRecorder {
   private noteCall(process: number, event: HistoryEvent): void {
     if (event.type === 'invoke') return void this.open.set(process, event)
     const { index, time, f, key, value } = this.open.get(process)!
+    const choices = this.choices.get(index)
     this.calls.push({
       at: this.toSeconds(time),
       thread: process % this.threads,
       f,
       ...omitUndefined({ key: key as string | number | undefined }),
-      value: (value ?? null) as Json,
-      ...omitUndefined({ choices: this.choices.get(index) }),
+      // A plan is stored, and needs no true value beside the choices.
+      value: ((choices ? this.masker.mask(value) : value) ?? null) as Json,
+      ...omitUndefined({ choices }),
       endS: this.toSeconds(event.time),
       outcome: event.type,
-      result: (event.value ?? null) as Json,
+      result: (this.masker.mask(event.value) ?? null) as Json,
     })
   }
 

@@ -1,17 +1,9 @@
 /** Masks the secrets in captured bytes. Each keeps its length, so that the messages around it can still be parsed. */
-import { replaceSecrets } from '../../../base/secrets.ts'
+import { SECRET_FIELD as NAME, replaceSecrets } from '../../../base/secrets.ts'
 import type { Packet } from './packet.ts'
 import { unscrambleFrames } from './websocket.ts'
 
 const toStars = (text: string): string => '*'.repeat(text.length)
-
-/** The end of a name whose value is secret. A plain `key` or `token` is rather an idempotency key or a fencing token. */
-const NAME = `(?:${[
-  String.raw`(?:password|passwd|requirepass|secret)[\w-]{0,20}`,
-  'authorization|cookie|jwt',
-  '(?:api|private|access)[-_]?key',
-  '(?:api|access|refresh|id|auth|session|csrf|security)[-_]?token',
-].join('|')})`
 
 /** Secrets that schism cannot know, such as the token of a login. Group 1 is the text before the secret, and group 2 the secret. */
 const PLACES = [
