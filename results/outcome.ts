@@ -2,7 +2,7 @@
  * The outcome of a run, a check or a whole command, and its exit code. Every command ends with a list of conclusions, and
  * only `exitCodeOf` turns them into a number. Reason codes are for programs; messages are for people.
  */
-import { unknownCodes } from '../checkers/core/checker.ts'
+import { suspiciousCodes, unknownCodes } from '../checkers/core/checker.ts'
 
 /** All outcomes, worst first. A violation ranks worst, so that a later error or interrupt cannot hide it. */
 export const outcomes = ['violation', 'interrupted', 'error', 'unknown', 'valid'] as const
@@ -95,6 +95,10 @@ export const isInfrastructureFailure = (reason: Reason): boolean =>
 
 /** An abandoned run may have met a rare bug of the system, so valid runs do not make up for it. */
 export const isAbandonment = ({ code }: Reason): boolean => code === 'abandoned'
+
+/** Whether a run without a verdict shows that something is wrong, so that valid runs do not make up for it. */
+export const isSuspicious = (reason: Reason): boolean =>
+  isAbandonment(reason) || isOneOf(suspiciousCodes, reason)
 
 /** Whether the backend has ended the run. Such a reason names another backend, and all other reasons follow from it. */
 export const isLimitOfBackend = (reason: Reason): boolean =>

@@ -41,6 +41,18 @@ export interface Edge {
 /** Named counters and measurements that a checker reports along with its verdict. */
 export type Stats = Readonly<Record<string, number | string>>
 
+/** The reasons for an `unknown` verdict that say that something is wrong, in the system or in its test. The others say "not tested". */
+export const suspiciousCodes = [
+  /** An invariant could not read an answer, or its check threw a `TypeError`. */
+  'unexpected-answer',
+  /** A query failed, or most calls of an action did, before any fault. */
+  'unexpected-error',
+  /** An action or a query no longer worked at the end of the run, and nothing shows that a fault has caused that. */
+  'stopped-working',
+  /** A check depends on variables that the actions change, so the history does not decide it. */
+  'shared-state',
+] as const
+
 /** Machine-readable reasons for an `unknown` verdict. Programs should test these codes instead of parsing `reason`. */
 export const unknownCodes = [
   /** The history could not have shown a violation, for example because no client ever read. */
@@ -70,6 +82,7 @@ export const unknownCodes = [
   'differs-from-linux',
   /** The system seemed to fail while the controller had no contact with its containers. */
   'lost-contact',
+  ...suspiciousCodes,
 ] as const
 export type UnknownCode = (typeof unknownCodes)[number]
 

@@ -194,3 +194,6 @@ export const getObjectModel = <S, O>(model: Model<S, O>, key: Key | undefined): 
 export class UnsupportedOperationError extends Error {
   override readonly name = 'UnsupportedOperationError'
 }
+
+/** Thrown for an answer of the system that an invariant cannot judge. The system or the test has a mistake. */
+export class UnexpectedAnswerError extends UnsupportedOperationError {}

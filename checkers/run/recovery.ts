@@ -24,6 +24,7 @@ import {
 import { formatTime, pluralize } from '../shared/format.ts'
 import { findPhaseStart } from './phases.ts'
 import { MIN_FAILED_ATTEMPTS } from './progress.ts'
+import { listStoppedActions } from './stopped-actions.ts'
 import {
   findTornWriteFault,
   isForced,
@@ -56,10 +57,11 @@ export const createRecoveryChecker = ({ isVirtualTime }: RecoveryOptions): Check
     const [unready] = findObservations(history, 'unrecovered')
     if (unready !== undefined) return judgeUnready(history, unready, probe)
     const last = findLastAnswer(history)
-    if (probe !== undefined)
-      return (
+    if (probe !== undefined) {
+      const whole =
         (isVirtualTime ? judgeGap(history, probe) : undefined) ?? judgeProbe(history, probe, last)
-      )
+      return whole.valid === false || last === undefined ? whole : (judgeActions(history) ?? whole)
+    }
     return last !== undefined && history.columns.time[last]! >= begunAt
       ? { valid: true }
       : notRecovered('nothing shows that the system answered after the last heal')
@@ -112,6 +114,28 @@ const judgeGap = (history: History, probe: Probe): Verdict | undefined => {
     `${silent.join(', ')} answered no client for ${formatTime(timeoutMs * 1e6)}`,
     silent,
   )
+}
+
+/** Judges the actions and queries of a test that no longer work. Undefined if all do, or if the system refuses them without faults too. */
+const judgeActions = (history: History): Verdict | undefined => {
+  const stopped = listStoppedActions(history)
+  const [control] = findObservations(history, 'control')
+  const faults = readEpisodes(history).length
+  const working = Array.isArray(control?.working) ? control.working : []
+  const broken = stopped.find(({ name }) => working.includes(name))
+  const found = broken ?? stopped.find(({ isRefused }) => !isRefused || (faults > 0 && !control))
+  if (found === undefined) return undefined
+  const description = `${found.description}${quoteLog(history, [])}`
+  const excuse = findExcuse(history, description)
+  if (excuse !== undefined) return excuse
+  if (broken === undefined)
+    return { valid: 'unknown', code: 'stopped-working', reason: description }
+  const calls = [...history.operations()].filter(({ invoke }) => invoke.f === broken.name)
+  const lastOk = calls.findLastIndex(({ outcome }) => outcome === 'ok')
+  const proof = new Set([calls[lastOk], calls[lastOk + 1], calls.at(-1)])
+  const ops = [...proof].flatMap((call) => call?.invoke.index ?? [])
+  const summary = `after ${pluralize(faults, 'healed fault')}, ${description}. In the same run without faults, it still works`
+  return { valid: false, anomalies: [{ type: 'no-progress', summary, ops }] }
 }
 
 /** Describes the operations or nodes that still fail in a partially recovered system. */

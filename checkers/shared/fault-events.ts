@@ -141,6 +141,15 @@ export type FaultRecord =
       readonly reason: string
     }
 
+export interface ProbedAction {
+  readonly attempts: number
+  readonly successes: number
+  /** The last error or refusal. */
+  readonly failure?: string
+  /** Whether that was a refusal. */
+  readonly isRefused?: boolean
+}
+
 /** All that decides the input of a call, beside the results of earlier calls. */
 export type CallChoices = {
   /** The call's number. A retry has that of the call which it repeats. */
@@ -215,6 +224,22 @@ export type Observation =
   | { readonly kind: 'sent'; readonly operation: number; readonly statements: readonly string[] }
   /** What has decided the input of the operation with this `index`. */
   | { readonly kind: 'choices'; readonly operation: number; readonly choices: CallChoices }
+  /** What the check of an invariant has said during the run. Each number is the `index` of an operation. */
+  | {
+      readonly kind: 'checked'
+      readonly invariant: string
+      /** Its verdicts in the process of the actions, where it sees their variables. */
+      readonly right: readonly number[]
+      readonly wrong: readonly number[]
+      /** Present if the history masks secrets: why each true answer is wrong, or null if it is right. */
+      readonly unmasked?: readonly (readonly [operation: number, problem: string | null])[]
+    }
+  /** At the end of a test, clients have called each action until it succeeded. */
+  | { readonly kind: 'action-probe'; readonly actions: Readonly<Record<string, ProbedAction>> }
+  /** The same run without its faults has ended, and these actions and queries worked then. */
+  | { readonly kind: 'control'; readonly working: readonly string[] }
+  /** The parts of the user's deployment that schism does not run. */
+  | { readonly kind: 'omitted'; readonly parts: readonly string[] }
   /** A Maelstrom program printed something that is not a valid message. */
   | { readonly kind: 'protocol-error'; readonly node: string; readonly message: string }
   /** The system did not recover, and the log of a node that still runs has this error. */

@@ -1,6 +1,6 @@
 /** Ends a check with the verdict `unknown` when it exceeds its limits, or when it cannot read the history. */
 import type { Limits, Verdict } from '../core/checker.ts'
-import { UnsupportedOperationError } from '../core/model.ts'
+import { UnexpectedAnswerError, UnsupportedOperationError } from '../core/model.ts'
 
 /** Thrown when a check exceeds its limits; the message says which. */
 export class LimitExceededError extends Error {
@@ -75,6 +75,8 @@ export const runWithinLimits = (reader: string, check: () => Verdict): Verdict =
     return check()
   } catch (error) {
     if (error instanceof LimitExceededError) return { valid: 'unknown', reason: error.message }
+    if (error instanceof UnexpectedAnswerError)
+      return { valid: 'unknown', code: 'unexpected-answer', reason: `${reader}: ${error.message}` }
     if (error instanceof UnsupportedOperationError)
       return { valid: 'unknown', reason: `${reader} cannot read this history: ${error.message}` }
     throw error

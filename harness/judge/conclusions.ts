@@ -3,7 +3,7 @@
 import {
   type Conclusion,
   deriveConclusion,
-  isAbandonment,
+  isSuspicious,
   type Outcome,
   outcomeOfReason,
   outcomes,
@@ -69,7 +69,7 @@ export class OutcomeTally {
   /** The rules of all runs, merged. */
   rules: readonly JudgedRule[] = []
   private readonly anomalies = new Set<string>()
-  private abandonment: Reason | undefined
+  private suspicion: Reason | undefined
 
   get runs(): number {
     return outcomes.reduce((sum, outcome) => sum + this.counts[outcome], 0)
@@ -81,13 +81,13 @@ export class OutcomeTally {
     this.counts[outcome]++
     const named = reasons.map((reason) => ({ ...reason, message: `${name}: ${reason.message}` }))
     if (named[0]) this.examples[outcome] ??= named[0]
-    this.abandonment ??= named.find(isAbandonment)
+    this.suspicion ??= named.find(isSuspicious)
     for (const { type } of anomalies) this.anomalies.add(type)
   }
 
   /**
    * Some random runs prove nothing, for example because their faults leave no node up. So a search is valid if most of its
-   * runs are, and none has a violation or an error, or was abandoned.
+   * runs are, and none has a violation or an error, or shows that something is wrong.
    * @param more further reasons why the search is not valid
    * @param voters the runs of which most must have a verdict; default: all
    */
@@ -96,9 +96,9 @@ export class OutcomeTally {
     expect?: string,
     voters: OutcomeTally = this,
   ): CombinedConclusion {
-    const { examples, anomalies, abandonment } = this
+    const { examples, anomalies, suspicion } = this
     const { counts, runs } = anomalies.size > 0 ? this : voters
-    const reasons = [...more, ...[examples.error, abandonment].filter((one) => one !== undefined)]
+    const reasons = [...more, ...[examples.error, suspicion].filter((one) => one !== undefined)]
     if (counts.valid + counts.violation <= counts.unknown) {
       const why = examples.unknown ? `; ${examples.unknown.message}` : ''
       const judged = counts.valid + counts.violation

@@ -41,6 +41,7 @@ const planForPromise = (run: RunRecord, workload: Workload, claimed: string): Pl
   return workload.plan({
     random: random(run.seed).fork('workload'),
     threads: run.concurrency,
+    servers: run.members.flatMap(({ name, serves }) => (serves ? [name] : [])),
     options: readDeclaredOptions(workload, run.options),
     claimed,
     level,

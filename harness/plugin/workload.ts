@@ -1,7 +1,7 @@
 /** Workloads: what clients do in a run, and which checkers judge the history. */
 import type { Checker } from '../../checkers/core/checker.ts'
 import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
-import type { CallChoices } from '../../checkers/shared/fault-events.ts'
+import type { CallChoices, Observation } from '../../checkers/shared/fault-events.ts'
 import type { Client, OpenClient } from './client.ts'
 import type { DataType } from './data-types.ts'
 import type { Generator } from './generator.ts'
@@ -36,6 +36,13 @@ export interface Plan<C extends Call = Call> {
     /** Returns the call that these choices give now; undefined if they give none. */
     replay(f: string, choices: CallChoices): C | undefined
   }
+  /**
+   * Returns the calls that show whether each kind of operation has recovered. They follow the final reads, and stay out of the history.
+   * @param timeoutMs how long the system has to recover; 0 in a run without faults
+   */
+  probe?(timeoutMs: number): Generator<C>
+  /** Returns what the history should record when all calls have ended. */
+  conclude?(): readonly Observation[]
   /** The checkers, keyed by their names in the verdict. */
   readonly checkers: Readonly<Record<string, Checker<C>>>
 }
@@ -51,6 +58,8 @@ export interface PlanContext<O extends Options = Options, L extends string = str
   readonly random: Random
   /** Number of client threads. Process numbers start as 0 … threads-1. */
   readonly threads: number
+  /** The names of the nodes that clients connect to. */
+  readonly servers?: readonly string[]
   readonly options: OptionValues<O>
   /** The promise of the run: the system's claim for the data type, or `--promise`. */
   readonly claimed: string

@@ -2,7 +2,7 @@
  * The end of a run: heal all faults, wait until the system is ready, do the final reads, and probe whether it serves
  * requests. This file only records what happens; `checkers/run/` judges it.
  */
-import type { Call, Key } from '../../checkers/core/history/history.ts'
+import type { Call, HistoryEvent, Key } from '../../checkers/core/history/history.ts'
 import { MIN_FAILED_ATTEMPTS } from '../../checkers/run/progress.ts'
 import { findLoggedError } from '../../checkers/shared/log-patterns.ts'
 import type { RunRecord } from '../../results/run.ts'
@@ -14,7 +14,7 @@ import type { Generator } from '../plugin/generator.ts'
 import type { Plan } from '../plugin/workload.ts'
 import type { AnswerTracker } from './answers.ts'
 import { addDockerHostLoad, measureHostLoad } from './host-load.ts'
-import type { Interpreter } from './interpreter.ts'
+import type { Interpreter, RunSettings } from './interpreter.ts'
 import { type ProbeRequest, probe } from './probe.ts'
 import type { StallDetector } from './stall.ts'
 import type { UnresponsiveTracker } from './suspects.ts'
@@ -75,7 +75,7 @@ export class FinalPhase {
    * @param keys the keys that clients used. Omit it for a failed run, to skip the final reads and the `end` marker.
    */
   async run(keys?: readonly Key[]): Promise<void> {
-    const { cluster, recorder, environment, signal } = this.context
+    const { plan, cluster, recorder, environment, signal } = this.context
     recorder.recordObservation({ kind: 'phase', phase: 'recovery' })
     // Only a real clock can restart. On virtual time, the host's load has no effect and must stay out of the history.
     const stopMeasuring = environment.restart && measureHostLoad(environment.clock)
@@ -85,6 +85,7 @@ export class FinalPhase {
       if (isReady && keys !== undefined) await this.readFinalState(keys)
       if (cluster.countMessages !== undefined) recorder.recordObservation(cluster.countMessages())
       serves = isReady ? await this.probeService() : await this.probeEachNode()
+      for (const observation of plan.conclude?.() ?? []) recorder.recordObservation(observation)
       if (!serves && !signal.aborted) await this.recordLoggedErrors()
       if (isReady && keys !== undefined && !signal.aborted)
         recorder.recordObservation({ kind: 'phase', phase: 'end' })
@@ -175,7 +176,21 @@ export class FinalPhase {
     const deadline = this.shouldWaitForRecovery
       ? this.silentSince + milliseconds(timeoutMs)
       : environment.clock.now() + milliseconds(SHORT_PROBE_MS)
-    return this.probe(needsWrite ? 'write' : 'answer', deadline)
+    const hasProbed = this.shouldWaitForRecovery && (await this.probeActions())
+    return this.probe(needsWrite && !hasProbed ? 'write' : 'answer', deadline)
+  }
+
+  /** Runs the workload's own probe. @returns whether it has one */
+  private async probeActions(): Promise<boolean> {
+    const { run, plan, interpreter, suspects, timeoutMs, signal } = this.context
+    const calls = plan.probe?.(run.schedule.episodes.length > 0 ? timeoutMs : 0)
+    if (calls === undefined) return false
+    const record: RunSettings<Call>['record'] = (event) => {
+      suspects?.handleEvent(event as HistoryEvent)
+      return event as HistoryEvent
+    }
+    await interpreter.run(calls, signal, { record })
+    return true
   }
 
   /** Records which nodes do not answer, after the system has failed its readiness check. Always returns false. */

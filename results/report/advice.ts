@@ -87,6 +87,14 @@ const advice: AdviceTable = {
   'differs-from-linux':
     'Run the same command with the backend that the reason names. If the failure stays, it is real.',
   'killed-from-outside': 'Find out which process has killed the node, and run the test again.',
+  'unexpected-answer':
+    'If the application may answer so, let the query or its check handle that. Otherwise this is a bug.',
+  'unexpected-error':
+    'Look at the logs of the application: it should work while there is no fault.',
+  'stopped-working':
+    'On virtual time (--backend lockstep), schism finds out whether a fault has caused this. If an action may be refused for good, as when a stock sells out, give it mayRunOut: true.',
+  'shared-state':
+    'Read what the actions have done from the second argument of the check: (answer, { calls }) => …',
   'lost-contact': 'Check the connection to the engine with schism doctor, and run the test again.',
   undecided: undefined,
   'out-of-time':

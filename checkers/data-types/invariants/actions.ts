@@ -1,9 +1,11 @@
 /** Checkers that need only the calls of a test's actions: their own assertions, and linearizability. */
 import type { Anomaly, Checker, Rule } from '../../core/checker.ts'
-import type { Operation } from '../../core/history/history.ts'
+import type { History, HistoryEvent, Operation } from '../../core/history/history.ts'
+import { appendTo } from '../../core/maps.ts'
 import type { Model } from '../../core/model.ts'
 import { onlyIfBroken, situationFromStat, withRules } from '../../core/rule.ts'
-import { makeVerdict } from '../../shared/define-checker.ts'
+import { makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
+import { readEpisodes } from '../../shared/fault-events.ts'
 import { formatTime } from '../../shared/format.ts'
 import { linearizable } from '../../strong-consistency/linearizable/index.ts'
 import {
@@ -37,7 +39,40 @@ const explainUntested = (
   return `the read-only action ${action} returned nothing in all ${results.length} calls, as a GET does for 404`
 }
 
-/** Reports the first failed assertion of each action. The verdict is unknown if an action never succeeded. */
+/** Fewer calls do not show that an action fails most of the time. */
+const MIN_CALLS = 10
+
+/**
+ * Finds errors that no fault explains. An action may fail now and then, as after a deadlock. A query that fails could hide a wrong
+ * state, so one error counts, unless the query had never worked before, or has only timed out.
+ */
+const explainEarlyErrors = (
+  history: History,
+  actions: readonly string[],
+): UnknownReason | undefined => {
+  const firstFault = readEpisodes(history)[0]?.requestedAt ?? Infinity
+  const byName = new Map<string, HistoryEvent[]>()
+  for (const { completion } of history.operations())
+    if (completion && completion.time < firstFault) appendTo(byName, completion.f, completion)
+  for (const [name, ends] of byName) {
+    const errors = ends.filter(({ error }) => error !== undefined)
+    const firstOk = ends.find(({ type }) => type === 'ok')?.index ?? Infinity
+    const isFrequent =
+      ends.length >= MIN_CALLS && errors.length > ends.length / 2 && firstOk < Infinity
+    const example = isFrequent
+      ? errors.at(-1)
+      : errors.find(
+          ({ index, error }) =>
+            !actions.includes(name) && index > firstOk && !/^timed out/.test(error!),
+        )
+    if (example === undefined) continue
+    const reason = `without any fault, ${errors.length} of ${ends.length} calls of "${name}" failed, such as: ${example.error}`
+    return { code: 'unexpected-error', reason }
+  }
+  return undefined
+}
+
+/** Reports the first failed assertion of each action. The verdict is unknown if an action never succeeded, or fails without a fault. */
 export const createActionsChecker = ({
   actions,
   writers,
@@ -56,7 +91,7 @@ export const createActionsChecker = ({
       const reason = explainUntested(action, calls, writers.includes(action))
       return reason === undefined ? undefined : ({ code: 'too-few-operations', reason } as const)
     })
-    return makeVerdict(anomalies, reasons, {}, undefined)
+    return makeVerdict(anomalies, [explainEarlyErrors(history, actions), ...reasons], {}, undefined)
   })
 
 const countOverlaps = (calls: readonly Operation[]): number => {

@@ -19,6 +19,9 @@ export const FAILED_ASSERTION = '$assertion'
 export const findFailedAssertion = (value: unknown): string | undefined =>
   Object(value)[FAILED_ASSERTION]
 
+/** The only field of the answer to a query whose own code has thrown a `TypeError`. It holds the message. */
+export const QUERY_MISTAKE = '$mistake'
+
 export const toActionCall = ({ invoke, completion, outcome }: Operation): ActionCall => {
   const call = { action: invoke.f, input: invoke.value }
   if (outcome === 'fail') return { ...call, outcome: 'refused' }

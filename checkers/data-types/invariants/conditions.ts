@@ -1,9 +1,9 @@
 /** Invariants that are a condition on the answer to a query: it holds always, or once the system has settled. */
-import type { Anomaly, Checker } from '../../core/checker.ts'
+import type { Anomaly, Checker, Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
-import { UnsupportedOperationError } from '../../core/model.ts'
+import { UnexpectedAnswerError, UnsupportedOperationError } from '../../core/model.ts'
 import { situationFromStat } from '../../core/rule.ts'
-import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
+import { defineChecker, makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
 import { formatTime, pluralize } from '../../shared/format.ts'
 import {
   type ActionCall,
@@ -12,10 +12,11 @@ import {
   findFailedAssertion,
   listCallsSeenBy,
   listOperations,
+  QUERY_MISTAKE,
   quoteValue,
   toActionCall,
 } from './calls.ts'
-import { measureHeldMs, readFinalAnswers, STABLE_MS } from './settling.ts'
+import { type FinalAnswers, judgeEachReplica, measureHeldMs, STABLE_MS } from './settling.ts'
 
 /** What a condition knows beside the answer. */
 export interface CheckContext {
@@ -25,8 +26,16 @@ export interface CheckContext {
   readonly calls: readonly ActionCall[]
 }
 
-/** Returns why an answer is wrong, or undefined if it is right. @throws UnsupportedOperationError if it cannot tell */
-export type Condition = (value: unknown, context: CheckContext) => string | undefined
+/**
+ * Returns why an answer is wrong, or undefined if it is right.
+ * @param operation the `index` of the call
+ * @throws UnexpectedAnswerError if it cannot tell
+ */
+export type Condition = (
+  value: unknown,
+  context: CheckContext,
+  operation?: number,
+) => string | undefined
 
 /** The invariant that a checker judges, and the test around it. */
 export interface InvariantContext {
@@ -45,16 +54,26 @@ export const judgeAnswer = (
   actions: readonly Operation[],
 ): string | undefined => {
   const { value } = query.completion!
-  return (
-    findFailedAssertion(value) ??
-    condition(value, {
-      input: query.invoke.value,
-      // Most conditions ignore the calls, and listing them for each query takes quadratic time.
-      get calls() {
-        return listCallsSeenBy(query, actions)
-      },
-    })
-  )
+  const mistake = Object(value)[QUERY_MISTAKE]
+  if (mistake !== undefined) throw new UnexpectedAnswerError(`its query threw: ${mistake}`)
+  const context = {
+    input: query.invoke.value,
+    // Most conditions ignore the calls, and listing them for each query takes quadratic time.
+    get calls() {
+      return listCallsSeenBy(query, actions)
+    },
+  }
+  return findFailedAssertion(value) ?? condition(value, context, query.invoke.index)
+}
+
+/** An answer that cannot be judged is not right, but a later one may be. */
+export const isRightAnswer = (...args: Parameters<typeof judgeAnswer>): boolean => {
+  try {
+    return judgeAnswer(...args) === undefined
+  } catch (error) {
+    if (error instanceof UnexpectedAnswerError) return false
+    throw error
+  }
 }
 
 export const ANSWERS_AFTER_ACTION = situationFromStat(
@@ -134,7 +153,7 @@ export const createAlwaysChecker = (
       const answers = listSuccessfulCalls(history, source).filter(
         (one) => source === name || toActionCall(one).outcome === 'ok',
       )
-      let undecided: string | undefined
+      let undecided: UnknownReason | undefined
       const wrong = answers.flatMap((answer) => {
         meter.poll()
         try {
@@ -142,8 +161,8 @@ export const createAlwaysChecker = (
           return problem === undefined ? [] : [{ answer, problem }]
         } catch (error) {
           // One answer that cannot be judged must not hide a violation in another.
-          if (!(error instanceof UnsupportedOperationError)) throw error
-          undecided ??= `"${name}": ${error.message}`
+          if (!(error instanceof UnexpectedAnswerError)) throw error
+          undecided ??= { code: 'unexpected-answer', reason: `"${name}": ${error.message}` }
           return []
         }
       })
@@ -175,26 +194,23 @@ export const createEventuallyChecker = (
     situationFromStat('tested', 'an answer with content after the last fault'),
     defineChecker(`"${context.name}"`, (history) => {
       const actions = listOperations(history, context.actions)
-      const final = readFinalAnswers(history, context)
-      if (final.last === undefined) return makeVerdict([], [final.reason], {}, undefined)
-      const { last } = final
-      const problem = judgeAnswer(condition, last, actions)
-      const tested = isTrivial(last.completion!.value)
-        ? 0
-        : countAnswersAfterAction([last], actions)
-      if (problem === undefined) {
-        const heldMs = measureHeldMs(
-          final.answers,
-          (one) => judgeAnswer(condition, one, actions) === undefined,
-        )!
-        const isStable = heldMs >= Math.min(STABLE_MS, context.settleMs)
-        const unstable = `"${context.name}" held for only ${formatTime(heldMs * 1e6)}, so the system had not settled`
-        return makeVerdict([], [isStable ? undefined : unstable], { tested }, undefined)
+      const judge = ({ last, answers, measure }: FinalAnswers): Verdict => {
+        const problem = judgeAnswer(condition, last, actions)
+        const tested = isTrivial(last.completion!.value)
+          ? 0
+          : countAnswersAfterAction([last], actions)
+        if (problem === undefined) {
+          const heldMs = measureHeldMs(answers, (one) => isRightAnswer(condition, one, actions))!
+          const isStable = heldMs >= Math.min(STABLE_MS, context.settleMs)
+          const unstable = `"${context.name}" held for only ${formatTime(heldMs * 1e6)}, so the system had not settled`
+          return makeVerdict([], [isStable ? undefined : unstable], { tested }, undefined)
+        }
+        const { unchangedMs, reason } = measure((value) => value)
+        if (reason !== undefined) return makeVerdict([], [reason], { tested }, undefined)
+        const summary = `${describe(last, problem)}. It had not changed for ${formatTime(unchangedMs * 1e6)} without faults`
+        const anomaly = { type: 'invariant', summary, ops: [last.invoke.index] }
+        return { valid: false, anomalies: [anomaly], stats: { tested } }
       }
-      const { unchangedMs, reason } = final.measure((value) => value)
-      if (reason !== undefined) return makeVerdict([], [reason], { tested }, undefined)
-      const summary = `${describe(last, problem)}. It had not changed for ${formatTime(unchangedMs * 1e6)} without faults`
-      const anomaly = { type: 'invariant', summary, ops: [last.invoke.index] }
-      return { valid: false, anomalies: [anomaly], stats: { tested } }
+      return judgeEachReplica(history, context, judge)
     }),
   )

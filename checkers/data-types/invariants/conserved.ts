@@ -2,7 +2,7 @@
 
 import type { Checker } from '../../core/checker.ts'
 import type { Operation } from '../../core/history/history.ts'
-import { UnsupportedOperationError } from '../../core/model.ts'
+import { UnexpectedAnswerError } from '../../core/model.ts'
 import { formatTime } from '../../shared/format.ts'
 import { runWithinLimits } from '../../shared/limits.ts'
 import { sumBalances } from '../bank/accounts.ts'
@@ -62,7 +62,7 @@ export const createConservedChecker = (
       }
       const odd = answers.find((answer) => readAmounts(answer) === undefined)
       if (odd === undefined) return { ...verdict, stats }
-      throw new UnsupportedOperationError(
+      throw new UnexpectedAnswerError(
         `the answer was ${quoteValue(odd.completion!.value)}, expected a number, or numbers in a list or an object`,
       )
     }),

@@ -10,7 +10,7 @@ import type { Anomaly, Checker } from '../../core/checker.ts'
 import type { Operation } from '../../core/history/history.ts'
 import { formatValue } from '../../core/js-values.ts'
 import { appendTo } from '../../core/maps.ts'
-import { UnsupportedOperationError } from '../../core/model.ts'
+import { UnexpectedAnswerError, UnsupportedOperationError } from '../../core/model.ts'
 import { situationFromStat } from '../../core/rule.ts'
 import { defineChecker, makeVerdict } from '../../shared/define-checker.ts'
 import { abbreviateList, formatTime, pluralize } from '../../shared/format.ts'
@@ -18,7 +18,7 @@ import { runWithinLimits } from '../../shared/limits.ts'
 import { createSetChecker } from '../set/index.ts'
 import { asInvariant, listOperations, quoteValue, rewriteHistory, toActionCall } from './calls.ts'
 import type { InvariantContext } from './conditions.ts'
-import { readFinalAnswers } from './settling.ts'
+import { judgeEachReplica } from './settling.ts'
 
 /** An action, and how to tell which of its calls stand for the same request. */
 export interface KeyedAction {
@@ -41,9 +41,11 @@ const groupByKey = (calls: readonly Operation[], { action, keyOf }: KeyedAction)
 /** @throws UnsupportedOperationError */
 const readKeys = (answer: unknown): readonly string[] => {
   if (Array.isArray(answer)) return answer.map(toKey)
-  throw new UnsupportedOperationError(
-    `the answer was ${quoteValue(answer)}, expected a list of keys`,
-  )
+  const message = `the answer was ${quoteValue(answer)}, expected a list of keys`
+  // Many servers say null for an empty list, and so does `app.get` for 404.
+  throw answer === null
+    ? new UnsupportedOperationError(message)
+    : new UnexpectedAnswerError(message)
 }
 
 /** The keys of the acknowledged calls that an answer lacks. @throws UnsupportedOperationError */
@@ -116,34 +118,37 @@ export const createExactlyOnceChecker = (context: InvariantContext, keyed: Keyed
     context.name,
     situationFromStat('acknowledged', `an acknowledged call of ${keyed.action}`),
     (history, limits) =>
-      runWithinLimits(`"${context.name}"`, () => {
-        const final = readFinalAnswers(history, context)
-        if (final.last === undefined) return makeVerdict([], [final.reason], {}, undefined)
-        const calls = listOperations(history, [keyed.action])
-        const byKey = groupByKey(calls, keyed)
-        const found = readKeys(final.last.completion!.value)
-        const effects = found.filter((key) => byKey.has(key))
-        if (effects.length === 0 && found.length > 0 && calls.some(isAcknowledged))
-          throw new UnsupportedOperationError(
-            `the query returned keys such as ${found[0]}, but the calls have keys such as ${[...byKey.keys()][0]}`,
+      runWithinLimits(`"${context.name}"`, () =>
+        judgeEachReplica(history, context, (final) => {
+          const calls = listOperations(history, [keyed.action])
+          const byKey = groupByKey(calls, keyed)
+          const found = readKeys(final.last.completion!.value)
+          const effects = found.filter((key) => byKey.has(key))
+          if (effects.length === 0 && found.length > 0 && calls.some(isAcknowledged))
+            throw new UnsupportedOperationError(
+              `the query returned keys such as ${found[0]}, but the calls have keys such as ${[...byKey.keys()][0]}`,
+            )
+          const adds = [...byKey].flatMap(([key, same]) =>
+            same.map((original) => ({ original, f: 'add', value: key, result: key })),
           )
-        const adds = [...byKey].flatMap(([key, same]) =>
-          same.map((original) => ({ original, f: 'add', value: key, result: key })),
-        )
-        const read = { original: final.last, f: 'read', value: null, result: effects }
-        const verdict = createSetChecker({})(rewriteHistory([...adds, read]), limits)
-        const stats = { acknowledged: calls.filter(isAcknowledged).length, effects: effects.length }
-        if (verdict.valid === 'unknown') return { ...verdict, stats }
-        if (verdict.valid) {
-          const reasons = calls.length === 0 ? [] : [explainShortWatch(final.answers, context)]
-          return makeVerdict([], reasons, stats, undefined)
-        }
-        const { reason } = final.measure((answer) => listMissingEffects(answer, calls, keyed))
-        const anomalies = verdict.anomalies
-          .filter(({ type }) => type !== 'lost' || reason === undefined)
-          .map((anomaly) => explain(anomaly, keyed.action, byKey, final.last))
-        return makeVerdict(anomalies, [reason], stats, undefined)
-      }),
+          const read = { original: final.last, f: 'read', value: null, result: effects }
+          const verdict = createSetChecker({})(rewriteHistory([...adds, read]), limits)
+          const stats = {
+            acknowledged: calls.filter(isAcknowledged).length,
+            effects: effects.length,
+          }
+          if (verdict.valid === 'unknown') return { ...verdict, stats }
+          if (verdict.valid) {
+            const reasons = calls.length === 0 ? [] : [explainShortWatch(final.answers, context)]
+            return makeVerdict([], reasons, stats, undefined)
+          }
+          const { reason } = final.measure((answer) => listMissingEffects(answer, calls, keyed))
+          const anomalies = verdict.anomalies
+            .filter(({ type }) => type !== 'lost' || reason === undefined)
+            .map((anomaly) => explain(anomaly, keyed.action, byKey, final.last))
+          return makeVerdict(anomalies, [reason], stats, undefined)
+        }),
+      ),
   )
 
 /** All acknowledged calls with one key must return the same. Calls with another outcome prove nothing. O(n). */

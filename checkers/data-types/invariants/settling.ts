@@ -2,9 +2,11 @@
  * Decides when a system has settled. No finite history refutes "eventually", and a system that still works off a backlog is
  * only late. So a wrong answer counts once it has stayed the same for the settling time, with all faults healed.
  */
+import type { Verdict } from '../../core/checker.ts'
 import type { History, Operation } from '../../core/history/history.ts'
 import { formatValue } from '../../core/js-values.ts'
-import type { UnknownReason } from '../../shared/define-checker.ts'
+import { makeVerdict } from '../../shared/define-checker.ts'
+import { findObservations } from '../../shared/fault-events.ts'
 import { formatTime } from '../../shared/format.ts'
 import { explainMissingQuiescence, findLastFault } from '../../shared/quiescence.ts'
 import { explainNoAnswer, listOperations } from './calls.ts'
@@ -33,37 +35,69 @@ export const measureUnchangedMs = (answers: readonly Operation[], progress: Prog
   return (last.invoke.time - first.invoke.time) / 1e6
 }
 
-type FinalAnswers =
-  | { readonly last: undefined; readonly reason: UnknownReason }
-  | {
-      readonly last: Operation
-      readonly answers: readonly Operation[]
-      /** `reason` is set if the system has not settled. */
-      measure(progress: Progress): { unchangedMs: number; reason: string | undefined }
-    }
+/** The answers of one replica to an invariant's query, after the last fault. */
+export interface FinalAnswers {
+  readonly last: Operation
+  readonly answers: readonly Operation[]
+  /** `reason` is set if a wrong answer proves nothing yet. */
+  measure(progress: Progress): { unchangedMs: number; reason: string | undefined }
+}
 
-/** Reads the answers to an invariant's query after the last fault. */
-export const readFinalAnswers = (
+interface Settling {
+  readonly name: string
+  readonly settleMs: number
+}
+
+const judgeQueries = (
   history: History,
-  { name, settleMs }: { readonly name: string; readonly settleMs: number },
-): FinalAnswers => {
-  const lastFault = history.columns.index[findLastFault(history)] ?? -1
-  const queries = listOperations(history, [name]).filter(({ invoke }) => invoke.index > lastFault)
+  { name, settleMs }: Settling,
+  queries: readonly Operation[],
+  judge: (final: FinalAnswers) => Verdict,
+): Verdict => {
   const answers = queries.filter(({ outcome }) => outcome === 'ok')
   const last = answers.at(-1)
   const missing = explainMissingQuiescence(history)
   if (last === undefined || missing !== undefined) {
     const reason = missing ?? explainNoAnswer(`the query of "${name}"`, queries)
-    return { last: undefined, reason: { code: 'no-final-reads', reason } }
+    return { valid: 'unknown', code: 'no-final-reads', reason, stats: {} }
   }
-  return {
-    last,
-    answers,
-    measure: (progress) => {
-      const unchangedMs = measureUnchangedMs(answers, progress)
-      const waited = formatTime(last.invoke.time - queries[0]!.invoke.time)
-      const reason = `"${name}" did not hold ${waited} after the last fault, but the system had not settled; allow a longer "settle" time`
-      return { unchangedMs, reason: unchangedMs >= settleMs ? undefined : reason }
-    },
+  const waited = `"${name}" did not hold ${formatTime(last.invoke.time - queries[0]!.invoke.time)} after the last fault`
+  const [omitted] = findObservations(history, 'omitted')
+  const measure: FinalAnswers['measure'] = (progress) => {
+    const unchangedMs = measureUnchangedMs(answers, progress)
+    const doubt =
+      unchangedMs < settleMs
+        ? 'the system had not settled; allow a longer "settle" time'
+        : omitted && `schism has not run ${omitted.parts}`
+    return { unchangedMs, reason: doubt && `${waited}, but ${doubt}` }
   }
+  return judge({ last, answers, measure })
+}
+
+/**
+ * Judges the answers to an invariant's query after the last fault, and returns the worst verdict. With several replicas, the value of
+ * a query names the one that it asks. Taken together, the answers of two replicas that differ for good would look like progress.
+ */
+export const judgeEachReplica = (
+  history: History,
+  settling: Settling,
+  judge: (final: FinalAnswers) => Verdict,
+): Verdict => {
+  const lastFault = history.columns.index[findLastFault(history)] ?? -1
+  const queries = listOperations(history, [settling.name]).filter(
+    ({ invoke }) => invoke.index > lastFault,
+  )
+  const replicas = [...new Set(queries.map(({ invoke }) => invoke.value))]
+  const verdicts = (replicas.length > 0 ? replicas : [null]).map((replica) => {
+    const own = queries.filter(({ invoke }) => invoke.value === replica)
+    const verdict = judgeQueries(history, settling, own, judge)
+    if (verdict.valid !== false || typeof replica !== 'string') return verdict
+    const anomalies = verdict.anomalies.map((one) => ({
+      ...one,
+      summary: `asking ${replica}: ${one.summary}`,
+    }))
+    return makeVerdict(anomalies, [], verdict.stats ?? {}, undefined)
+  })
+  const find = (valid: Verdict['valid']) => verdicts.find((verdict) => verdict.valid === valid)
+  return find(false) ?? find('unknown') ?? verdicts[0]!
 }

@@ -62,7 +62,7 @@ export class AppCall {
   private writes = 0
   /** The requests that have not ended. */
   pending = 0
-  /** Whether a request has failed, or has left it to the test to read its answer, which can fail too. */
+  /** Whether a request has failed, or has got an error of the server. */
   mayHaveFailed = false
   private readonly methods = new WeakMap<Response, string>()
 
@@ -82,10 +82,7 @@ export class AppCall {
       put: send('PUT'),
       patch: send('PATCH'),
       delete: send('DELETE'),
-      fetch: (url, init) => {
-        this.mayHaveFailed = true
-        return this.track(this.fetch(String(url), init))
-      },
+      fetch: (url, init) => this.track(this.fetch(String(url), init)),
       address: (service, port) => {
         // A driver may change anything.
         this.writes++
@@ -171,6 +168,7 @@ export class AppCall {
     )
     const response = await fetch(parsed, { ...init, headers, signal, dispatcher })
     this.methods.set(response, method)
+    this.mayHaveFailed ||= response.status >= 500 || INDEFINITE_STATUS.includes(response.status)
     return response
   }
 

@@ -173,7 +173,9 @@ describe('the error of a query', () => {
       async (app) => Object(await app.get('/200')).customer.name,
     ],
   ])('is a wrong answer if all its requests have succeeded: %s', async (message, query) => {
-    expect(await ask(query)).toEqual({ $assertion: expect.stringContaining(message) })
+    // A `TypeError` may be a mistake in the test, and so only leaves the answer unjudged.
+    const field = message.startsWith('Cannot') ? '$mistake' : '$assertion'
+    expect(await ask(query)).toEqual({ [field]: expect.stringContaining(message) })
   })
 
   test.each<[string, (app: App) => unknown, Partial<TestDefinition>?]>([

@@ -1,9 +1,13 @@
 /** Runs a test's actions and queries as the clients of a run. On virtual time, this code runs under the supervisor. */
 
 import { isPlainObject } from '../../../checkers/core/js-values.ts'
-import { FAILED_ASSERTION, quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
+import {
+  FAILED_ASSERTION,
+  QUERY_MISTAKE,
+  quoteValue,
+} from '../../../checkers/data-types/invariants/calls.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import { BrokenClient, DefiniteError, messageOf } from '../../base/errors.ts'
+import { BrokenClient, collectErrorMessages, DefiniteError, messageOf } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
 import { describeErrorLocation } from '../../base/source-places.ts'
 import type { Client } from '../../plugin/client.ts'
@@ -21,6 +25,13 @@ const READY_MS = 5000
 /** Whether the error comes from `node:assert`, from Chai's or Vitest's `expect`, or from Jest's. */
 export const isAssertionError = (error: unknown): boolean =>
   error instanceof Error && (error.name === 'AssertionError' || 'matcherResult' in error)
+
+/** JavaScript throws these by itself, so they rather show a mistake in the test than its verdict. */
+export const isLanguageError = (error: unknown): boolean =>
+  [TypeError, ReferenceError, SyntaxError].some((type) => error instanceof type)
+
+/** A client returns this in place of an answer that checks have seen. `verdicts` says for each invariant whether it holds. */
+export type CheckedAnswer = { readonly $answer: Json; readonly verdicts: Record<string, boolean> }
 
 /** Converts a value to JSON, as the history stores it. @throws if it has a cycle */
 export const toJson = (value: unknown): Json =>
@@ -179,19 +190,51 @@ class TestClients {
       try {
         return await work(app)
       } catch (error) {
-        const mayBeTransport = call.mayHaveFailed || context.signal.aborted || this.hasDrivers
+        // `fetch` gives a cause if a connection breaks while the test reads a body.
+        const isCut = error instanceof TypeError && error.cause !== undefined
+        const mayBeTransport =
+          call.mayHaveFailed || isCut || context.signal.aborted || this.hasDrivers
         const hasMeaning =
           isMistake(error) || isAssertionError(error) || error instanceof DefiniteError
         if (mayBeTransport || hasMeaning) throw error
-        return { [FAILED_ASSERTION]: `its query threw: ${messageOf(error)}` }
+        return isLanguageError(error)
+          ? { [QUERY_MISTAKE]: `${messageOf(error)}${describeErrorLocation(error)}` }
+          : { [FAILED_ASSERTION]: `its query threw: ${messageOf(error)}` }
       }
     }
     try {
-      return requireJson(`"${name}"`, await perform(`"${name}"`, context, isAction ? work : ask))
+      // A final query names the replica that it asks.
+      const node = isAction
+        ? undefined
+        : context.target.cluster?.nodes.find((one) => one.name === input)
+      const aimed = node ? { ...context, target: { ...context.target, node } } : context
+      const answer = await perform(`"${name}"`, aimed, isAction ? work : ask)
+      return this.check(name, input, requireJson(`"${name}"`, answer))
     } catch (error) {
       if (!isAssertionError(error)) throw error
       return { [FAILED_ASSERTION]: describeAssertion(error) }
     }
+  }
+
+  /** Runs the checks of an answer here, where they see the variables of the actions. A check that reads `calls` cannot run here. */
+  private check(source: string, input: unknown, answer: Json): Json | CheckedAnswer {
+    const verdicts: CheckedAnswer['verdicts'] = {}
+    for (const [name, { condition, actions }] of Object.entries(this.test.invariants ?? {})) {
+      if (condition === undefined || (actions[0] ?? name) !== source) continue
+      let hasReadCalls = false
+      const context = {
+        input,
+        get calls() {
+          hasReadCalls = true
+          return []
+        },
+      }
+      collectErrorMessages(() => {
+        const holds = condition(answer, context) === undefined
+        if (!hasReadCalls) verdicts[name] = holds
+      })
+    }
+    return Object.keys(verdicts).length > 0 ? { $answer: answer, verdicts } : answer
   }
 
   private describeHook(target: Target, signal: AbortSignal, seed: number): CallContext {

@@ -79,7 +79,7 @@ const checkActions = ({ actions }: TestDefinition): void => {
     if (typeof action === 'function') continue
     const place = `actions.${name}`
     expect(typeof action?.run === 'function', place, 'a function, or { input, run }', action)
-    refuseUnknown(`${place}: `, action, ['input', 'run', 'weight', 'readOnly'])
+    refuseUnknown(`${place}: `, action, ['input', 'run', 'weight', 'readOnly', 'mayRunOut'])
     const { input, weight = 1 } = action
     expect(
       !('input' in action) || typeof input === 'function',
@@ -157,7 +157,8 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
     safe: [...Object.keys(actions).filter((f) => !writers.includes(f)), ...Object.keys(invariants)],
     promises: { invariants: ['invariants'] },
     options: { settle: { ...settleOption, default: settleMs || settleOption.default } },
-    plan: ({ random, options }) => planTest(test, random, Number(options.settle)),
+    plan: ({ random, options, servers = [] }) =>
+      planTest(test, random, Number(options.settle), servers),
     services: { compose: [compose].flat(), ...omitUndefined({ ...lists, name }) },
     parameters: readParameters(test),
     protocol: createTestProtocol(test),

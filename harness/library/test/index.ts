@@ -1,11 +1,11 @@
 /** `schism/test`: a test of your own application in one file. See docs/guides/applications.md. */
 export type { ActionCall } from '../../../checkers/data-types/invariants/calls.ts'
 export type { CheckContext } from '../../../checkers/data-types/invariants/conditions.ts'
+export type { Check } from './checks.ts'
 export { defineTest } from './define.ts'
 export {
   agree,
   always,
-  type Check,
   conserved,
   eventually,
   exactlyOnce,

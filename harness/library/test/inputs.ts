@@ -96,7 +96,7 @@ export class Inputs {
   }
 
   /** The first number from `least` on that no call has had. */
-  findUnusedId(least: number): number {
+  findUnusedId(least = this.made.size + 1): number {
     let id = least
     while (this.made.has(id)) id++
     return id

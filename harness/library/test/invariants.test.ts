@@ -16,7 +16,14 @@ import {
   idempotent,
   linearizable,
 } from './index.ts'
-import { type Application, failIfCalled, judge, NAME, run } from './testing/application.ts'
+import {
+  type Application,
+  failIfCalled,
+  judge,
+  NAME,
+  REPLICAS,
+  run,
+} from './testing/application.ts'
 
 type Mistake = 'loses' | 'repeats' | 'repeats late' | 'applies refused' | 'repeats unknown'
 
@@ -74,7 +81,7 @@ describe('exactlyOnce', () => {
       }
       return { act, query: noteQuery }
     })
-    expect(askedAtMs.length).toBeLessThan(7)
+    expect(askedAtMs.length).toBeLessThan(7 * REPLICAS)
     expect(askedAtMs.at(-1)! - askedAtMs[0]!).toBeCloseTo(5000, -3)
   })
 
@@ -287,7 +294,7 @@ describe('always', () => {
   test.each([
     ['returns a number', () => 1, /returned 1, expected true or false/],
     ['is async', async () => false, /returned a promise/],
-    ['lacks a return', () => {}, /returned nothing, expected true or false/],
+    ['lacks a return', () => {}, /returned nothing, and threw for no wrong answer/],
     ['throws', (value: unknown) => Object(value).a.b, /its check threw for 1/],
   ])('is unknown if the check %s', async (_, check, reason) => {
     const result = await judge(always(failIfCalled, check), () => ({
@@ -329,12 +336,6 @@ describe('eventually and agree', () => {
     expect(
       await judge(eventually(failIfCalled), () => ({ act: () => {}, query: () => null })),
     ).toMatch(/^unknown: .*returned null/)
-  })
-
-  test('a query may return nothing if it makes assertions', async () => {
-    const app = undefined as never
-    expect(await eventually(() => assert.equal(1, 1)).query!(app)).toBe(true)
-    expect(await eventually(() => {}).query!(app)).toBe(undefined)
   })
 
   test('agree names the first difference, and is not tested by two empty sources', async () => {

@@ -6,11 +6,10 @@ import { UnsupportedOperationError } from '../../../checkers/core/model.ts'
 import { createLinearizableActionsChecker } from '../../../checkers/data-types/invariants/actions.ts'
 import { quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
 import {
-  type CheckContext,
   type Condition,
   createAlwaysChecker,
   createEventuallyChecker,
-  judgeAnswer,
+  isRightAnswer,
 } from '../../../checkers/data-types/invariants/conditions.ts'
 import { createConservedChecker } from '../../../checkers/data-types/invariants/conserved.ts'
 import {
@@ -20,17 +19,10 @@ import {
   type KeyedAction,
   listMissingEffects,
 } from '../../../checkers/data-types/invariants/effects.ts'
-import { messageOf, UsageError } from '../../base/errors.ts'
-import { describeErrorLocation } from '../../base/source-places.ts'
+import { UsageError } from '../../base/errors.ts'
 import { adaptModel, type Model, type ModelCall } from '../../judge/own-model.ts'
-import { describeAssertion, isAssertionError } from './client.ts'
+import { type Check, toCondition, withCheck } from './checks.ts'
 import type { Invariant, Query } from './types.ts'
-
-/**
- * Judges the answer to a query: it returns true or false, or uses assertions. It must not be async and must not do I/O, because
- * `schism check` runs it again on the recorded history.
- */
-export type Check<Value = unknown> = (value: Value, context: CheckContext) => unknown
 
 /** Picks the key from the input of an action, such as `({ key }) => key`. */
 export type KeyOf<Input = never> = (input: Input) => unknown
@@ -38,41 +30,12 @@ export type KeyOf<Input = never> = (input: Input) => unknown
 /** Without a check, the query itself returns true or false. */
 const checkAnswer: Check = (value) => value
 
-/** A function that returns nothing has passed only if it asserts something. Otherwise it lacks a `return`, or has read a missing field. */
-const hasAssertions = (code: unknown): boolean =>
-  /assert|expect|should|throw|[eE]qual/.test(String(code))
-
-const withVerdict = <S, C>(query: Query<unknown, S, C>): Query<unknown, S, C> =>
-  hasAssertions(query)
-    ? async (app) => {
-        const answer = await query(app)
-        return answer === undefined || answer
-      }
-    : query
-
-/** JavaScript throws these by itself, so they rather show a mistake in the check than its verdict. */
-const LANGUAGE_ERRORS = [TypeError, ReferenceError, SyntaxError]
-
-const toCondition =
-  (check: Check<never>): Condition =>
-  (value, context) => {
-    let result: unknown
-    try {
-      // The check gets a copy, because it may sort the answer in place.
-      result = check(copyValue(value) as never, context)
-    } catch (error) {
-      if (isAssertionError(error)) return describeAssertion(error)
-      if (!LANGUAGE_ERRORS.some((type) => error instanceof type))
-        return `its check threw: ${messageOf(error)}`
-      throw new UnsupportedOperationError(
-        `its check threw for ${quoteValue(value)}: ${messageOf(error)}${describeErrorLocation(error)}`,
-      )
-    }
-    if (result === false) return 'the invariant is false'
-    if (result === true || (result === undefined && hasAssertions(check))) return undefined
-    if (result instanceof Promise) result.catch(() => {})
-    const found = result instanceof Promise ? 'a promise' : quoteValue(result)
-    throw new UnsupportedOperationError(`it returned ${found}, expected true or false`)
+/** A query without a check has passed if it ends without throwing, as a test does. */
+const withVerdict =
+  <S, C>(query: Query<unknown, S, C>): Query<unknown, S, C> =>
+  async (app) => {
+    const answer = await query(app)
+    return answer === undefined || answer
   }
 
 const requireType = (place: string, found: unknown, ...types: readonly string[]): void => {
@@ -110,15 +73,9 @@ const toKeyedAction = (place: string, action: string, keyOf: KeyOf = (input) => 
   return keyed
 }
 
-const settleOn = <S, C>(
-  query: Query<unknown, S, C>,
-  condition: Condition,
-  isTrivial?: (value: unknown) => boolean,
-): Invariant<S, C> => ({
-  query,
+const settleOn = (condition: Condition): Pick<Invariant, 'actions' | 'settling'> => ({
   actions: [],
-  settling: { holds: (answer, calls) => judgeAnswer(condition, answer, calls) === undefined },
-  createChecker: (context) => createEventuallyChecker(context, condition, isTrivial),
+  settling: { holds: (answer, calls) => isRightAnswer(condition, answer, calls) },
 })
 
 /**
@@ -140,21 +97,20 @@ export const always = <Value, Setup, Client>(
     'always',
     check === checkAnswer && typeof source === 'function' ? withVerdict(source) : source,
   )
+  const needsContent = check !== checkAnswer && typeof source === 'function'
   return {
     ...rest,
+    ...(check !== checkAnswer && { condition: toCondition(check) }),
     createChecker: (context) =>
-      createAlwaysChecker(
-        context,
-        nameOf(context.name),
-        toCondition(check),
-        check !== checkAnswer && typeof source === 'function',
+      withCheck(context.name, check, (condition) =>
+        createAlwaysChecker(context, nameOf(context.name), condition, needsContent),
       ),
   }
 }
 
 /**
- * An invariant that holds once the faults have ended and the system has settled. schism repeats the query until it holds for
- * two seconds. It is a violation if a wrong answer stays the same for the test's `settle` time.
+ * An invariant that holds once the faults have ended and the system has settled. schism repeats the query for the test's
+ * `settle` time, and it must hold at the end. It is a violation if a wrong answer stays the same for that long.
  * @example
  * ```ts
  * import { eventually } from 'schism/test'
@@ -171,7 +127,13 @@ export const eventually = <Value, Setup, Client>(
 ): Invariant<Setup, Client> => {
   requireType('eventually', query, 'function')
   requireType('eventually: check', check, 'function')
-  return settleOn(check === checkAnswer ? withVerdict(query) : query, toCondition(check))
+  const condition = toCondition(check)
+  return {
+    ...(check === checkAnswer ? { query: withVerdict(query) } : { query, condition }),
+    ...settleOn(condition),
+    createChecker: (context) =>
+      withCheck(context.name, check, (recorded) => createEventuallyChecker(context, recorded)),
+  }
 }
 
 /**
@@ -279,11 +241,12 @@ export const agree = <Setup, Client>(
   second: Query<unknown, Setup, Client>,
 ): Invariant<Setup, Client> => {
   for (const query of [first, second]) requireType('agree', query, 'function')
-  return settleOn<Setup, Client>(
-    async (app) => [await first(app), await second(app)],
-    (both) => findDifference(...(both as [unknown, unknown])),
-    isEmpty,
-  )
+  const condition: Condition = (both) => findDifference(...(both as [unknown, unknown]))
+  return {
+    query: async (app) => [await first(app), await second(app)],
+    ...settleOn(condition),
+    createChecker: (context) => createEventuallyChecker(context, condition, isEmpty),
+  }
 }
 
 /**

@@ -2,7 +2,10 @@
 import type { Checker } from '../../../checkers/core/checker.ts'
 import type { Operation } from '../../../checkers/core/history/history.ts'
 import type { ActionCall } from '../../../checkers/data-types/invariants/calls.ts'
-import type { InvariantContext } from '../../../checkers/data-types/invariants/conditions.ts'
+import type {
+  Condition,
+  InvariantContext,
+} from '../../../checkers/data-types/invariants/conditions.ts'
 import type { Endpoint } from '../../plugin/members.ts'
 import type { Random } from '../../plugin/random.ts'
 
@@ -76,11 +79,13 @@ export type Action<Input = unknown, Setup = unknown, Client = unknown> =
       readonly weight?: number
       /** Set if it changes nothing. A call without an answer then counts as refused, which makes checks faster. */
       readonly readOnly?: boolean
+      /** Set if a correct application may refuse it for good, as when a stock sells out. Otherwise it must work again after the faults. */
+      readonly mayRunOut?: boolean
     }
 
 /**
- * Asks the application something without changing it, and returns JSON. If one of its requests fails, schism ignores this attempt.
- * Any other error counts as a wrong answer. With a driver or `app.fetch`, only a failed assertion does.
+ * Asks the application something without changing it, and returns JSON. If one of its requests fails after a fault, schism ignores
+ * this attempt. An error of its own counts as a wrong answer. In a test with drivers, only a failed assertion does.
  */
 export type Query<Value = unknown, Setup = unknown, Client = unknown> = (
   app: App<Setup, Client>,
@@ -92,12 +97,14 @@ export interface Invariant<Setup = unknown, Client = unknown> {
   readonly query?: Query<unknown, Setup, Client>
   /** The actions that it names. */
   readonly actions: readonly string[]
+  /** The user's check of each answer of the query, or of each result of the action. */
+  readonly condition?: Condition
   /** Set if clients must repeat some calls of those actions. */
   readonly needsRetries?: true
   /** Present if the query runs only at the end of a run, until the system has settled. */
   readonly settling?: {
     holds(answer: Operation, calls: readonly Operation[]): boolean
-    /** Present if the query must go on for the whole settling time, even if it holds. Returns true once it need not. */
+    /** Whether no later answer can change the verdict. Otherwise the query goes on for the whole settling time, even if it holds. */
     isDecided?(answer: Operation, calls: readonly Operation[]): boolean
     /** Picks the part of an answer that shows progress. Default: all of it. */
     progress?(value: unknown, calls: readonly Operation[]): unknown

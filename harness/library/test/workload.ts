@@ -1,66 +1,21 @@
-/** The workload of a test: it draws calls of the actions and queries, and asks the final queries until the system has settled. */
-import type { Call, HistoryEvent, Operation } from '../../../checkers/core/history/history.ts'
-import { UnsupportedOperationError } from '../../../checkers/core/model.ts'
+/** The workload of a test: it draws calls of the actions and queries, and puts the phases of a run together. */
+import type { Call } from '../../../checkers/core/history/history.ts'
 import { createActionsChecker } from '../../../checkers/data-types/invariants/actions.ts'
-import { toActionCall } from '../../../checkers/data-types/invariants/calls.ts'
-import {
-  measureHeldMs,
-  measureUnchangedMs,
-  STABLE_MS,
-} from '../../../checkers/data-types/invariants/settling.ts'
 import { createStatsChecker } from '../../../checkers/run/stats.ts'
-import type { CallChoices } from '../../../checkers/shared/fault-events.ts'
 import { INVARIANT_PREFIX } from '../../../results/outcome.ts'
-import { milliseconds } from '../../base/clock.ts'
 import type { Generator } from '../../plugin/generator.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Plan } from '../../plugin/workload.ts'
-import { later, once, sequence } from '../../run/generators/index.ts'
-import { type InputSource, Inputs } from './inputs.ts'
-import type { Action, InputContext, Invariant, TestDefinition } from './types.ts'
+import { ActionProbe, type ProbedSource } from './action-probe.ts'
+import { generateFinalQueries } from './final-queries.ts'
+import { Journal } from './journal.ts'
+import type { Action, InputContext, TestDefinition } from './types.ts'
 
 /** The share of calls that repeat a recent one, for an action whose retries an invariant judges. */
 const RETRY_SHARE = 0.25
 const RECENT_CALLS = 4
-/** A system that still makes progress gets this many settling times. */
-const MAX_SETTLING_TIMES = 10
-/** The pause between two rounds of final queries. It grows while no answer changes, because a hunt pays for each round in each run. */
-const POLL_MS = { shortest: 500, longest: 5000 }
 
-/** The operations that have ended so far. */
-class Journal {
-  readonly actions: Operation[] = []
-  readonly inputs = new Inputs()
-  /** The answers to queries since the final phase began. */
-  answers: Operation[] = []
-  /** The latest call of each process, with its number. */
-  readonly latest = new Map<HistoryEvent['process'], { call: Call; id: number | undefined }>()
-  private readonly open = new Map<HistoryEvent['process'], HistoryEvent>()
-
-  constructor(private readonly test: TestDefinition) {}
-
-  record(call: Call, { process }: HistoryEvent): CallChoices | undefined {
-    const choices = this.inputs.record(call)
-    this.latest.set(process, { call, id: choices?.id })
-    return choices
-  }
-
-  observe(event: HistoryEvent): void {
-    if (event.type === 'invoke') return void this.open.set(event.process, event)
-    const operation = {
-      invoke: this.open.get(event.process)!,
-      completion: event,
-      outcome: event.type,
-    }
-    this.open.delete(event.process)
-    if (Object.hasOwn(this.test.actions, event.f)) {
-      this.actions.push(operation)
-      this.inputs.add(toActionCall(operation), this.latest.get(event.process)?.id)
-    } else if (event.type === 'ok') this.answers.push(operation)
-  }
-}
-
-interface Source extends InputSource {
+interface Source extends ProbedSource {
   readonly weight: number
   readonly isQuery?: true
 }
@@ -133,82 +88,13 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
   return from({ id: 1, recent: [], unanswered: [] })
 }
 
-/** Whether more answers could change an invariant's verdict. */
-const needsAnswer = (
-  [name, { settling, actions: judged = [] }]: readonly [string, Invariant],
-  { actions, answers: all }: Journal,
-  waitedMs: number,
+/** @param servers the names of the replicas that clients call */
+export const planTest = (
+  test: TestDefinition,
+  random: Random,
   settleMs: number,
-): boolean => {
-  const answers = all.filter(({ invoke }) => invoke.f === name)
-  const last = answers.at(-1)
-  if (last === undefined) return waitedMs < settleMs
-  if (settling === undefined || waitedMs >= MAX_SETTLING_TIMES * settleMs) return false
-  try {
-    if (settling.isDecided?.(last, actions)) return false
-    const heldMs = measureHeldMs(answers, (one) => settling.holds(one, actions))
-    const watchedMs = (last.invoke.time - answers[0]!.invoke.time) / 1e6
-    // Only a call that was made can take effect again.
-    const mayBreakLate =
-      settling.isDecided !== undefined && actions.some(({ invoke }) => judged.includes(invoke.f))
-    if (heldMs !== undefined)
-      return heldMs < Math.min(STABLE_MS, settleMs) || (mayBreakLate && watchedMs < settleMs)
-    const { progress = (value) => value } = settling
-    return measureUnchangedMs(answers, (value) => progress(value, actions)) < settleMs
-  } catch (error) {
-    // The checker reports why the answer cannot be judged.
-    if (error instanceof UnsupportedOperationError) return false
-    throw error
-  }
-}
-
-/** Returns the time until the next round. That round falls on the end of a wait, so that no run gets longer. */
-const choosePauseMs = (
-  names: readonly string[],
-  { answers }: Journal,
-  settleMs: number,
-): number => {
-  const pauses = names.map((name) => {
-    const own = answers.filter(({ invoke }) => invoke.f === name)
-    const unchangedMs = own.length === 0 ? 0 : measureUnchangedMs(own, (value) => value)
-    const watchedMs = own.length === 0 ? 0 : (own.at(-1)!.invoke.time - own[0]!.invoke.time) / 1e6
-    // An answer that flaps must not look stable.
-    if (unchangedMs < STABLE_MS) return 0
-    const ends = [settleMs - unchangedMs, settleMs - watchedMs]
-    return Math.min(3 * unchangedMs, ...ends.filter((ms) => ms > 0))
-  })
-  return Math.ceil(Math.max(POLL_MS.shortest, Math.min(POLL_MS.longest, ...pauses)))
-}
-
-/** Asks the queries in rounds. A round begins when the one before has ended. */
-const generateFinalQueries = (test: TestDefinition, journal: Journal, settleMs: number) => {
-  const queries = Object.entries(test.invariants ?? {}).filter(([, { query }]) => query)
-  const round = (begun?: number): Generator => ({
-    step(context) {
-      if (context.free.length < context.threads.length) return { kind: 'pending', next: this }
-      const waitedMs = (context.time - (begun ?? context.time)) / 1e6
-      const open = queries.filter((one) => needsAnswer(one, journal, waitedMs, settleMs))
-      if (open.length === 0) return { kind: 'done' }
-      // An invariant that holds is asked again while others do not, because the system has not settled yet.
-      const asked = queries.filter((one) => open.includes(one) || one[1].settling)
-      const calls = sequence(...asked.map(([f]) => once<Call>({ f, value: null })))
-      const pauseMs = choosePauseMs(
-        asked.map(([name]) => name),
-        journal,
-        settleMs,
-      )
-      const paced = begun === undefined ? calls : later(milliseconds(pauseMs), calls)
-      return sequence(paced, round(begun ?? context.time)).step(context)
-    },
-    update() {
-      return this
-    },
-  })
-  journal.answers = []
-  return round()
-}
-
-export const planTest = (test: TestDefinition, random: Random, settleMs: number): Plan => {
+  servers: readonly string[],
+): Plan => {
   const journal = new Journal(test)
   const sources = listSources(test)
   const names = { actions: Object.keys(test.actions), writers: listWriters(test) }
@@ -216,18 +102,26 @@ export const planTest = (test: TestDefinition, random: Random, settleMs: number)
     INVARIANT_PREFIX + name,
     invariant.createChecker({ ...names, name, settleMs }),
   ])
+  let probe: ActionProbe | undefined
   return {
     generator: generateCalls(sources, random, journal),
-    observe: (event) => journal.observe(event),
+    observe: (event) => journal.end(event),
+    guard: (client) => journal.unwrap(client),
     choices: {
-      record: (call, invocation) => journal.record(call, invocation),
+      record: (call, invocation) => journal.begin(call, invocation),
       replay: (f, choices) => {
         const source = sources.find((one) => one.f === f)
         // The client reports an action that the test does not have.
         return source ? journal.inputs.replay(source, choices) : { f, value: null }
       },
     },
-    final: () => generateFinalQueries(test, journal, settleMs),
+    final: () => generateFinalQueries(test, journal, settleMs, servers),
+    probe: (timeoutMs) => {
+      const actions = sources.filter(({ isQuery }) => !isQuery)
+      probe = new ActionProbe(actions, journal, random.fork('probe'), timeoutMs)
+      return probe
+    },
+    conclude: () => [...(probe?.result ? [probe.result] : []), ...journal.conclude()],
     checkers: {
       ...Object.fromEntries(invariants),
       actions: createActionsChecker(names),

@@ -1,6 +1,6 @@
 /** What the runs of a hunt have covered: workloads, faults and situations. */
 
-import { type Outcome, outcomes } from '../../../results/outcome.ts'
+import { isSuspicious, type Outcome, outcomes, type Reason } from '../../../results/outcome.ts'
 import { describeRuleCoverage } from '../../../results/report/rules.ts'
 import { pluralize, printableLine } from '../../../results/report/text.ts'
 import type { JudgedRule } from '../../../results/rules.ts'
@@ -46,6 +46,8 @@ export class Coverage {
   sweep: readonly UnitCoverage[] = []
   /** What the runs have shown about the system, as phrases. */
   learned: readonly string[] = []
+  /** The runs without a verdict, by the code of their first reason. */
+  readonly unknown = new Map<string, { count: number; readonly example: string }>()
   /** The number of the last run that reached a new situation. */
   lastNew = 0
   /** The time until the end of the last run, ms. */
@@ -74,6 +76,7 @@ export class Coverage {
       ...(simulatedS !== undefined && { simulatedS }),
       ...(outcome !== 'valid' && { says: describeResult(result) }),
     })
+    if (outcome === 'unknown') this.addUnknown(run, verdict.reasons)
     for (const { message, isReached } of assertions)
       this.assertions.set(message, (this.assertions.get(message) ?? 0) + Number(isReached))
     const before = this.situations.size
@@ -81,6 +84,12 @@ export class Coverage {
     if (this.situations.size > before) this.lastNew = this.runs.length
     this.functions.add(run, result.code, this.situations.size - before)
     this.tookMs = tookMs
+  }
+
+  private addUnknown({ seed }: RunRecord, reasons: readonly Reason[]): void {
+    const { code, message } = reasons.find(isSuspicious) ?? reasons[0]!
+    const known = this.unknown.get(code) ?? { count: 0, example: `seed ${seed}: ${message}` }
+    this.unknown.set(code, { ...known, count: known.count + 1 })
   }
 }
 
@@ -113,6 +122,10 @@ export const describeCoverage = (coverage: Coverage): readonly string[] => {
   const isSimulated = runs.some(({ simulatedS }) => simulatedS !== undefined)
   const more = pairs.length > PAIRS ? ` and ${pairs.length - PAIRS} more pairs` : ''
   return [
+    ...[...coverage.unknown].map(
+      ([code, { count, example }]) =>
+        `${count} unknown (${code}), such as ${printableLine(example, 300)}`,
+    ),
     `coverage: ${operations} operations, leader changes: ${changes}`,
     `workloads: ${formatCounts(sumCounts(runs.map(({ workload }) => ({ [workload]: 1 }))))}`,
     ...(faults.length === 0 ? [] : [`faults: ${formatCounts(faults)}`]),

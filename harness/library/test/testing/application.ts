@@ -8,6 +8,7 @@ import { defineTest, type Invariant } from '../index.ts'
 
 export const catalog = await loadCatalog(undefined, ['checkers', 'models', 'systems', 'protocols'])
 export const NAME = 'it holds'
+export const REPLICAS = 3
 
 /** The application below answers in place of the test's own functions. */
 export const failIfCalled = (): never => assert.fail('no client runs')
@@ -15,7 +16,8 @@ export const failIfCalled = (): never => assert.fail('no client runs')
 export interface Application {
   /** Answers a call of `put` or `get`. The input is a number that only retries share. */
   act(id: number, f: string): unknown
-  query?(): unknown
+  /** @param replica the one that a final query asks; otherwise null */
+  query?(replica?: unknown): unknown
 }
 
 export const run = (
@@ -37,7 +39,7 @@ export const run = (
     open: (world) => {
       const { act, query } = create(world)
       return async ({ f, value }: Call) =>
-        (await (f === NAME ? query!() : act(value as number, f))) ?? null
+        (await (f === NAME ? query!(value) : act(value as number, f))) ?? null
     },
   })
 

@@ -1,0 +1,107 @@
+/** Runs the checks of `always` and `eventually`. A check runs again on the stored history, where it may not see what it saw in the run. */
+import type { Checker } from '../../../checkers/core/checker.ts'
+import { copyValue } from '../../../checkers/core/js-values.ts'
+import { UnexpectedAnswerError } from '../../../checkers/core/model.ts'
+import { quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
+import type { CheckContext, Condition } from '../../../checkers/data-types/invariants/conditions.ts'
+import { findObservations } from '../../../checkers/shared/fault-events.ts'
+import { messageOf } from '../../base/errors.ts'
+import { describeErrorLocation } from '../../base/source-places.ts'
+import { describeAssertion, isAssertionError, isLanguageError } from './client.ts'
+
+/**
+ * Judges the answer to a query: it returns true or false, or throws. It must not be async and must not do I/O, because
+ * `schism check` runs it again on the recorded history. For the same reason, it cannot use variables that actions change.
+ */
+export type Check<Value = unknown> = (value: Value, context: CheckContext) => unknown
+
+/** @param onSilence is called if the check returns nothing */
+export const toCondition =
+  (check: Check<never>, onSilence?: (value: unknown, context: CheckContext) => void): Condition =>
+  (value, context) => {
+    let result: unknown
+    try {
+      // The check gets a copy, because it may sort the answer in place.
+      result = check(copyValue(value) as never, context)
+    } catch (error) {
+      if (isAssertionError(error)) return describeAssertion(error)
+      if (!isLanguageError(error)) return `its check threw: ${messageOf(error)}`
+      throw new UnexpectedAnswerError(
+        `its check threw for ${quoteValue(value)}: ${messageOf(error)}${describeErrorLocation(error)}`,
+      )
+    }
+    if (result === false) return 'the invariant is false'
+    if (result === undefined) onSilence?.(value, context)
+    if (result === true || result === undefined) return undefined
+    if (result instanceof Promise) result.catch(() => {})
+    const found = result instanceof Promise ? 'a promise' : quoteValue(result)
+    throw new UnexpectedAnswerError(`it returned ${found}, expected true or false`)
+  }
+
+/** How many items of a list and fields of an object are changed. */
+const CHANGED_PARTS = 20
+
+/** Yields copies of a JSON value in which one part is different. */
+function* listVariants(value: unknown): Generator<unknown> {
+  yield* [null, -1, 0, 1e9, '', 'other', true, false, [], [0, 0], {}]
+  if (typeof value === 'number') yield* [value - 1, value + 1]
+  if (Array.isArray(value)) {
+    yield* [[...value, ...value], value.slice(1), value.toReversed()]
+    for (const [at, item] of value.slice(0, 2).entries())
+      for (const variant of listVariants(item)) yield value.with(at, variant)
+  } else if (typeof value === 'object' && value !== null)
+    for (const [name, part] of Object.entries(value).slice(0, CHANGED_PARTS))
+      for (const variant of listVariants(part)) yield { ...value, [name]: variant }
+}
+
+/** Whether the check throws for some other answer. If it returns nothing and never throws, it lacks a `return` or reads a missing field. */
+const canThrow = (check: Check<never>, value: unknown, context: CheckContext): boolean => {
+  const { input, calls } = context
+  for (const variant of listVariants(value))
+    try {
+      check(copyValue(variant) as never, { input, calls })
+    } catch (error) {
+      if (!isLanguageError(error)) return true
+    }
+  return false
+}
+
+/**
+ * Returns the checker that `create` makes of a check. It uses what the check has said during the run (`Journal.conclude`): its
+ * verdicts on answers whose secrets the history masks, and those that show whether it depends on the variables of the actions.
+ */
+export const withCheck = (
+  name: string,
+  check: Check<never>,
+  create: (condition: Condition) => Checker,
+): Checker =>
+  Object.assign<Checker, Checker>(
+    (history, limits) => {
+      const checked = findObservations(history, 'checked').find((one) => one.invariant === name)
+      const [right, wrong] = [new Set(checked?.right), new Set(checked?.wrong)]
+      const unmasked = new Map(checked?.unmasked)
+      const silences: (readonly [unknown, CheckContext])[] = []
+      const condition = toCondition(check, (...silence) => silences.push(silence))
+      let isShared = false
+      let hasFailed = false
+      const verdict = create((value, context, operation = -1) => {
+        const problem = unmasked.has(operation)
+          ? (unmasked.get(operation) ?? undefined)
+          : condition(value, context)
+        isShared ||= (problem === undefined ? wrong : right).has(operation)
+        hasFailed ||= problem !== undefined
+        return problem
+      })(history, limits)
+      const stats = verdict.stats ?? {}
+      if (isShared) {
+        const reason = `"${name}": its check has another result beside the actions than on the history, so it reads variables that they change`
+        return { valid: 'unknown', code: 'shared-state', reason, stats }
+      }
+      const samples = [...silences.slice(0, 2), ...silences.slice(-2)]
+      if (verdict.valid !== true || hasFailed || samples.length === 0) return verdict
+      if (samples.some((sample) => canThrow(check, ...sample))) return verdict
+      const reason = `"${name}": its check returned nothing, and threw for no wrong answer that schism tried; expected true or false`
+      return { valid: 'unknown', code: 'vacuous', reason, stats }
+    },
+    create(toCondition(check)),
+  )

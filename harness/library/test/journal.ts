@@ -1,0 +1,93 @@
+/** What the workload of a test knows about its run so far. Unlike the stored history, it has the true values of secrets. */
+import type { Call, HistoryEvent, Operation } from '../../../checkers/core/history/history.ts'
+import { toActionCall } from '../../../checkers/data-types/invariants/calls.ts'
+import { judgeAnswer } from '../../../checkers/data-types/invariants/conditions.ts'
+import type { CallChoices, Observation } from '../../../checkers/shared/fault-events.ts'
+import { collectErrorMessages } from '../../base/errors.ts'
+import { ValueMasker } from '../../base/value-masker.ts'
+import type { Client } from '../../plugin/client.ts'
+import type { CheckedAnswer } from './client.ts'
+import { Inputs } from './inputs.ts'
+import type { TestDefinition } from './types.ts'
+
+interface MadeCall {
+  readonly call: Call
+  readonly invoke: HistoryEvent
+  readonly id: number | undefined
+}
+
+export class Journal {
+  readonly inputs = new Inputs()
+  /** The calls of actions that have ended. */
+  readonly actions: Operation[] = []
+  /** The answers to queries. */
+  readonly answers: Operation[] = []
+  /** The latest call of each process. */
+  readonly latest = new Map<HistoryEvent['process'], MadeCall>()
+  /** What the checks have said beside the actions: first by the call, and then by the index of its invocation. */
+  private readonly received = new WeakMap<Call, CheckedAnswer['verdicts']>()
+  private readonly verdicts = new Map<number, CheckedAnswer['verdicts']>()
+
+  constructor(private readonly test: TestDefinition) {}
+
+  /** Notes that a call begins, and returns its choices. */
+  begin(call: Call, invoke: HistoryEvent): CallChoices | undefined {
+    const choices = this.inputs.record(call)
+    this.latest.set(invoke.process, { call, invoke, id: choices?.id })
+    return choices
+  }
+
+  /** Notes the end of a call. @param isInHistory false for the calls of a probe, which only later inputs see */
+  end(completion: HistoryEvent, isInHistory = true): void {
+    if (completion.type === 'invoke') return
+    const { call, invoke, id } = this.latest.get(completion.process)!
+    const operation = { invoke, completion, outcome: completion.type }
+    const isAction = Object.hasOwn(this.test.actions, call.f)
+    if (isAction) this.inputs.add(toActionCall(operation), id)
+    if (!isInHistory) return
+    if (isAction) this.actions.push(operation)
+    else if (completion.type === 'ok') this.answers.push(operation)
+    const verdicts = this.received.get(call)
+    if (verdicts) this.verdicts.set(invoke.index, verdicts)
+    this.received.delete(call)
+  }
+
+  /** Returns a client that gives only the answer of a `CheckedAnswer`. */
+  unwrap(client: Client): Client {
+    const invoke: Client['invoke'] = async (call, signal) => {
+      const answer = await client.invoke(call, signal)
+      const { $answer, verdicts } = Object(answer) as Partial<CheckedAnswer>
+      if ($answer === undefined || verdicts === undefined) return answer
+      this.received.set(call, verdicts)
+      return $answer
+    }
+    return { ...client, invoke }
+  }
+
+  /** Returns what the checks say where they see more than the history shows. */
+  conclude(): readonly Observation[] {
+    const actions = this.actions.toSorted((a, b) => a.invoke.index - b.invoke.index)
+    const all = [...actions, ...this.answers]
+    const values = all.map(({ invoke, completion }) => [invoke.value, completion!.value])
+    const hasSecrets = new ValueMasker().mask(values) !== values
+    return Object.entries(this.test.invariants ?? {}).flatMap(([name, invariant]) => {
+      const {
+        condition,
+        actions: [source = name],
+      } = invariant
+      if (condition === undefined) return []
+      const answers = all.filter(({ invoke, outcome }) => invoke.f === source && outcome === 'ok')
+      const list = (holds: boolean) =>
+        [...this.verdicts].flatMap(([index, verdicts]) => (verdicts[name] === holds ? [index] : []))
+      const unmasked: (readonly [number, string | null])[] = []
+      for (const answer of hasSecrets ? answers : [])
+        collectErrorMessages(() =>
+          unmasked.push([answer.invoke.index, judgeAnswer(condition, answer, actions) ?? null]),
+        )
+      const beside = { right: list(true), wrong: list(false) }
+      return [
+        { kind: 'checked' as const, invariant: name, ...beside, ...(hasSecrets && { unmasked }) },
+      ]
+    })
+  }
+}

@@ -1,0 +1,197 @@
+/** What a test may not take for valid, and what it may not blame on the application: whole runs on virtual time. */
+import assert from 'node:assert'
+import { describe, expect, test } from 'vitest'
+import { unlimited } from '../../../checkers/core/checker.ts'
+import { History, type HistoryEvent } from '../../../checkers/core/history/history.ts'
+import { createRecoveryChecker } from '../../../checkers/run/recovery.ts'
+import { listWorkingActions } from '../../../checkers/run/stopped-actions.ts'
+import type { World } from '../../../workloads/testing/mutants/store.ts'
+import { runStore } from '../../../workloads/testing/whole-run.ts'
+import { Refused } from '../../base/errors.ts'
+import { random } from '../../base/random.ts'
+import { OutcomeTally } from '../../judge/conclusions.ts'
+import { withSanitizedEvents } from '../../run/clean-records.ts'
+import { always, defineTest, eventually, exactlyOnce, type TestDefinition } from './index.ts'
+import { catalog, failIfCalled, judge, NAME, run } from './testing/application.ts'
+
+const act = (): void => {}
+
+describe('the end of a run', () => {
+  test('shows an invariant that holds at first, and breaks within the settling time', async () => {
+    const create = ({ now }: World) => ({ act, query: () => now() < 8000 })
+    expect(await judge(eventually(failIfCalled), create)).toBe('violation: invariant')
+  })
+
+  test('waits for an answer that its check cannot read yet', async () => {
+    const isDone = eventually<{ done: boolean }, unknown, unknown>(failIfCalled, (job) => job.done)
+    const from = (ms: number) => (world: World) => ({
+      act,
+      query: () => (world.now() > ms ? { done: true } : null),
+    })
+    expect(await judge(isDone, from(6000))).toBe('valid')
+    expect((await run(isDone, from(Infinity))).reasons[0]!.code).toBe('unexpected-answer')
+  })
+
+  test('shows the one replica that lacks an effect for good', async () => {
+    const effects: number[] = []
+    const { anomalies } = await run(exactlyOnce('put', failIfCalled), () => ({
+      act: (id) => effects.push(id),
+      query: (replica) => effects.slice(replica === 'n2' ? 1 : 0),
+    }))
+    expect(anomalies).toMatchObject([
+      { type: 'lost', summary: expect.stringMatching(/^asking n2/) },
+    ])
+  })
+})
+
+test.each<[string, (answer: { left: number; ids: number[] }) => unknown, string]>([
+  ['throws', ({ left }) => (left < 0 ? assert.fail('oversold') : undefined), 'valid'],
+  ['asserts', ({ ids }) => assert.equal(new Set(ids).size, ids.length), 'valid'],
+  ['only mentions a throw', ({ left }) => void (left >= 0 && 'throw'), 'unknown'],
+  ['reads a missing field', (answer) => Object(answer).isRight, 'unknown'],
+])('a check that returns nothing and %s gives its verdict', async (_, check, outcome) => {
+  const verdict = await run(always(failIfCalled, check), () => ({
+    act,
+    query: () => ({ left: 1, ids: [] }),
+  }))
+  expect(verdict.outcome).toBe(outcome)
+})
+
+describe('errors without a fault', () => {
+  const failEvery = (nth: number, isInverted = false) => {
+    let calls = 0
+    return () => (++calls % nth === 0) === isInverted || assert.fail('500')
+  }
+  const holds = always(failIfCalled)
+
+  test('may be few for an action, but not most', async () => {
+    expect(await judge(holds, () => ({ act: failEvery(5), query: () => true }))).toBe('valid')
+    expect(await judge(holds, () => ({ act: failEvery(3, true), query: () => true }))).toMatch(
+      /^unknown: without any fault, \d+ of \d+ calls of "put" failed, such as: .*500/,
+    )
+  })
+
+  test('must be none for a query, and valid runs of a hunt do not outvote them', async () => {
+    const valid = await run(holds, () => ({ act, query: () => true }))
+    const tally = new OutcomeTally()
+    for (const verdict of [valid, valid, await run(holds, () => ({ act, query: failEvery(50) }))])
+      tally.add(verdict, 'a seed')
+    expect(tally.conclude([])).toMatchObject({ reasons: [{ code: 'unexpected-error' }] })
+  })
+})
+
+type Answer = (f: string, nowMs: number) => unknown
+
+/** Runs a test whose calls go to `answer`, and returns its history too. */
+const play = async (fields: Partial<TestDefinition>, answer: Answer, hasFault = false) => {
+  const events: HistoryEvent[] = []
+  const actions = { put: failIfCalled, like: failIfCalled }
+  const workload = defineTest({ compose: 'compose.yaml', settle: 2, actions, ...fields })
+  const log = withSanitizedEvents({ append: (event) => events.push(event), flush: act, close: act })
+  const noop = { held: true, summary: '' }
+  const fault = { ...catalog.faults.get('kill')!, needs: [], heal: async () => {} }
+  const effects = {
+    inject: async () => ({ targets: [], done: {} }),
+    observe: async () => noop,
+    healed: async () => noop,
+  }
+  const episodes = hasFault ? [{ at: 0.5, for: 0.1, fault: 'kill', plan: { targets: 'all' } }] : []
+  await runStore({
+    catalog: { ...catalog, faults: new Map([['kill', { ...fault, ...effects }]]) },
+    workload,
+    promise: 'invariants' as never,
+    time: 'virtual',
+    request: { timeLimitS: 1, rate: 50, schedule: { episodes } },
+    open:
+      ({ now }) =>
+      async ({ f }) =>
+        (await answer(f, now())) ?? null,
+    onEvent: log.append,
+  })
+  const context = {
+    random: random(1),
+    threads: 1,
+    options: { settle: 2000 },
+    claimed: '',
+    level: '',
+  }
+  const check = () =>
+    workload.plan(context).checkers[`invariant ${NAME}`]!(History.from(events), unlimited)
+  return { events, check }
+}
+
+describe('an action or a query that stops working', () => {
+  const invariants = { [NAME]: eventually(failIfCalled) }
+  const stopping =
+    (name: string, error: Error): Answer =>
+    (f, nowMs) =>
+      f !== name || nowMs < 500 || Promise.reject(error)
+  const works: Answer = () => true
+  const refuses = stopping('put', new Refused('409'))
+  const fails = stopping('put', new Error('500'))
+  const chance = random(1)
+  const seldom: Answer = (f) =>
+    f !== 'put' || chance.float() < 0.04 || Promise.reject(new Refused('no'))
+
+  const judgeRecovery = async (
+    here: Answer,
+    control?: Answer,
+    fields: Partial<TestDefinition> = {},
+  ) => {
+    const { events } = await play({ invariants, ...fields }, here, true)
+    if (control) {
+      const working = listWorkingActions(History.from((await play({ invariants }, control)).events))
+      const last = events.at(-1)!
+      events.push({ ...last, index: last.index + 1, value: { kind: 'control', working } })
+    }
+    const verdict = createRecoveryChecker({ isVirtualTime: true })(History.from(events), unlimited)
+    return verdict.valid === 'unknown' ? verdict.code : verdict.valid
+  }
+
+  test.each<[string, Answer, Answer | undefined, unknown]>([
+    ['a leaked lock', refuses, works, false],
+    ['a client that never reconnects', fails, works, false],
+    ['a query that never works again', stopping(NAME, new Error('500')), works, false],
+    ['a stock that sells out', refuses, refuses, true],
+    ['an action that seldom succeeds', seldom, seldom, true],
+    ['a lock that expires', (f, ms) => ms > 40_000 || refuses(f, ms), undefined, true],
+    ['an error that needs no fault', fails, fails, 'stopped-working'],
+    ['a refusal without a control', refuses, undefined, 'stopped-working'],
+  ])('is judged by the same run without faults: %s', async (_, here, control, expected) => {
+    expect(await judgeRecovery(here, control)).toBe(expected)
+  })
+
+  test('may be refused for good if the test says so, but may not fail', async () => {
+    const actions = { put: { run: failIfCalled, mayRunOut: true }, like: failIfCalled }
+    expect(await judgeRecovery(refuses, undefined, { actions })).toBe(true)
+    expect(await judgeRecovery(fails, undefined, { actions })).toBe('stopped-working')
+  })
+})
+
+test('a check judges the true value of a secret, which the history masks', async () => {
+  const answer = () => ({ access_token: 'marker-0123456789abcdef' })
+  for (const start of ['marker', '***']) {
+    const invariant = always('put', (result) => Object(result).access_token.startsWith(start))
+    const { events, check } = await play({ invariants: { [NAME]: invariant } }, answer)
+    expect(JSON.stringify(events)).not.toContain('marker')
+    expect(check().valid).toBe(start === 'marker')
+  }
+})
+
+test('a check that reads a variable of the actions has no verdict', async () => {
+  const define = (acknowledged: number[]) => ({
+    actions: { put: (_: unknown, id: unknown) => void acknowledged.push(id as number) },
+    invariants: {
+      [NAME]: eventually(
+        () => [],
+        () => acknowledged.length === 0,
+      ),
+    },
+  })
+  // As in a real run, the actions and the checker have their own copies of the test.
+  const { protocol } = defineTest({ compose: 'compose.yaml', ...define([]) })
+  const client = await protocol.clients.action!({ setup: { seed: 1 } } as never)
+  const { signal } = new AbortController()
+  const { check } = await play(define([]), (f) => client.invoke({ f, value: 1 }, signal))
+  expect(check()).toMatchObject({ valid: 'unknown', code: 'shared-state' })
+})
