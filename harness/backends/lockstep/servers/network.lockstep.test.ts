@@ -105,6 +105,26 @@ test('a reset reaches both sides', async () => {
   expect(outputs).toEqual(['ConnectionResetError', 'ConnectionResetError 1.0'])
 })
 
+const KEEPALIVE =
+  's.setsockopt(1, socket.SO_KEEPALIVE, 1); s.setsockopt(6, socket.TCP_KEEPIDLE, 10)'
+
+test.each([
+  ['waits for ever', 'pass', 'TimeoutError 100.5'],
+  ['gets a reset for its next data', 'time.sleep(20); s.send(b"y")', 'ConnectionResetError 20.5'],
+  ['gets a reset for its keepalive', KEEPALIVE, 'ConnectionResetError 11.0'],
+])('if a partition has lost the reset of a server, its client %s', async (_, step, expected) => {
+  const client = `s = connect(); s.settimeout(100); s.send(b"x"); ${step}; print(attempt(lambda: s.recv(1)), now())`
+  // Closing a socket with unread data resets it.
+  const server = 's, _ = accept(); time.sleep(1.5); s.close()'
+  const [printed] = await runPair(client, server, async (links, wait) => {
+    await wait(1)
+    await links.setGrudge({ a: ['b'], b: ['a'] })
+    await wait(3)
+    await links.clear()
+  })
+  expect(printed).toBe(expected)
+})
+
 test('an address without a jail is unreachable', async () => {
   const client =
     'own = socket.create_server(("0.0.0.0", 80)); print(socket.socket().connect_ex(("10.0.0.9", 80)))'

@@ -2,7 +2,8 @@
  * Open connections between jails. The supervisor reads what a program has sent, keeps it as a
  * packet for the latency of the link, and writes it to the other side. A close or a reset travels
  * behind the data. On a cut link, the oldest packet is sent again after doubling timeouts, as TCP
- * does, so a connection recovers some time after the partition has healed.
+ * does, so a connection recovers some time after the partition has healed. A reset is sent only
+ * once. If it is lost, the connection is half open until the other side sends something.
  */
 #include "network.h"
 #include <netinet/tcp.h>
@@ -49,6 +50,7 @@ typedef struct {
   bool was_closed;   /* CLOSE is queued */
   bool was_reset;    /* RESET is queued */
   bool has_finished; /* CLOSE has arrived */
+  bool is_forgotten; /* RESET was lost, so only the sender knows that the connection has ended */
 } Stream;
 
 typedef struct Connection {
@@ -155,11 +157,23 @@ static void collect_packets(Connection *connection, Stream *stream) {
   }
 }
 
+/* Answers a packet that arrives for a connection which its receiver has forgotten. */
+static void repeat_reset(Stream *stream) {
+  stream->is_forgotten = false;
+  add_packet(stream, RESET, "", 0);
+}
+
+/* Whether the sender has ended the connection. A RESET with data comes from a fault instead. */
+static bool has_aborted(const Stream *stream) {
+  return stream->last->kind == RESET && stream->last->size == 0;
+}
+
 /* Writes the first packet to the receiver's socket, as far as it fits. */
 static void deliver_packet(Connection *connection, Stream *stream, Stream *reverse) {
   Packet *packet = stream->first;
   int socket = reverse->from.socket;
   if (packet->kind == RESET) connection->is_broken = true;
+  else if (reverse->is_forgotten) repeat_reset(reverse);
   else if (packet->kind == CLOSE) {
     shutdown(socket, SHUT_WR);
     stream->has_finished = true;
@@ -182,7 +196,11 @@ static long deliver_packets(Connection *connection, Stream *stream, Stream *reve
     if (is_trap_set(stream->first->holder)) break;
     if (stream->first->due > now()) return stream->first->due;
     if (admit_packet(stream->link)) deliver_packet(connection, stream, reverse);
-    else {
+    else if (has_aborted(stream)) {
+      drop_packets(connection, stream, "the sender has reset the connection");
+      stream->is_forgotten = true;
+      connection->is_broken = reverse->is_forgotten;
+    } else {
       if (!stream->stuck_since && !stream->silent_since)
         stream->patience = read_patience(stream->from);
       stream->stuck_since = stream->stuck_since ?: now();
@@ -195,18 +213,24 @@ static long deliver_packets(Connection *connection, Stream *stream, Stream *reve
 }
 
 /* Ends the connection for a sender that has waited too long. Returns when that is due. */
-static long watch_patience(const Connection *connection, Stream *stream, const Stream *reverse) {
+static long watch_patience(const Connection *connection, Stream *stream, Stream *reverse) {
   bool is_cut_off = stream->link->is_cut || reverse->link->is_cut;
-  if (is_cut_off && !stream->stuck_since && !stream->silent_since)
+  bool is_silent = is_cut_off || reverse->is_forgotten;
+  if (is_silent && !stream->stuck_since && !stream->silent_since)
     stream->patience = read_patience(stream->from);
-  stream->silent_since = is_cut_off ? stream->silent_since ?: now() : 0;
+  stream->silent_since = is_silent ? stream->silent_since ?: now() : 0;
+  if (reverse->is_forgotten && !is_cut_off && !stream->stuck_since) {
+    long keepalive = stream->silent_since + stream->patience.idle;
+    if (keepalive > now()) return earlier(keepalive, NEVER);
+    repeat_reset(reverse);
+    return now();
+  }
   long deadline = stream->was_reset      ? NEVER
                   : stream->stuck_since  ? stream->stuck_since + stream->patience.data
                   : stream->silent_since ? stream->silent_since + stream->patience.silence
                                          : NEVER;
   if (deadline > now()) return earlier(deadline, NEVER);
   time_out(stream->from);
-  /* The peer learns of it when the link lets a packet through again. */
   drop_packets(connection, stream, "timed out");
   add_packet(stream, RESET, "", 0);
   stream->was_reset = true;
@@ -254,6 +278,9 @@ long move_packets(void) {
       /* The window has opened again, and no thread may be running to cause another visit. */
       if (streams[i].has_news && !streams[i].was_reset && streams[i].size < WINDOW) next = now();
     }
+    /* The second direction may have caused a reset in the first. */
+    Packet *first = streams[0].first;
+    if (first && first->kind == RESET && first->due > now()) next = earlier(next, first->due);
     if (connection->is_broken || (streams[0].has_finished && streams[1].has_finished)) {
       *link = connection->next;
       close_connection(connection);

@@ -125,6 +125,7 @@ bool is_trap_set(long id);
 /* timeouts.c */
 typedef struct {
   long data, silence; /* how long a socket bears unacknowledged data, and an idle peer */
+  long idle;          /* after how long it sends a keepalive */
 } Patience;
 Patience read_patience(Side side);
 void time_out(Side side);
