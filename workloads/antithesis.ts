@@ -82,10 +82,9 @@ const chooseCommand = (
   turn: Random,
 ): TemplateCommand | undefined => {
   const all = progress.list('singleton_', 'parallel_', 'serial_')
-  if (all.length === 0) return undefined
-  const lead = run.fork('lead').pick(all)
-  const isSingleton = lead.name.startsWith('singleton_')
-  if (!progress.hasDriven) return lead
+  const lead = all.length > 0 ? run.fork('lead').pick(all) : undefined
+  const isSingleton = lead?.name.startsWith('singleton_') === true
+  if (lead && !progress.hasDriven) return lead
   const drivers = isSingleton ? [] : progress.list('parallel_', 'serial_')
   const checks = progress.countRunning('anytime_') > 0 ? [] : progress.list('anytime_')
   if (drivers.length + checks.length === 0) return undefined
@@ -124,7 +123,8 @@ const afterAll = (create: () => Generator<AntithesisCall>): Generator<Antithesis
 
 /** A `finally_` command may assume that all drivers have completed their work. An `eventually_` command may not. */
 const generateChecks = (progress: Progress, random: Random): Generator<AntithesisCall> => {
-  if (!progress.hasDriven) return done
+  const hasDrivers = progress.list('singleton_', 'parallel_', 'serial_').length > 0
+  if (hasDrivers && !progress.hasDriven) return done
   const all = [
     ...(progress.hasKilled ? [] : progress.list('finally_')),
     ...progress.list('eventually_'),

@@ -66,9 +66,11 @@ const listEnded = (history: History, operations: readonly Operation[]): readonly
       ({ targets, requestedAt, endedAt = Infinity }) =>
         targets.includes(node) && requestedAt <= completion!.time && invoke.time <= endedAt,
     )
-    return wasHit && KILLED.includes(result.exitCode)
-      ? []
-      : [{ ...result, node, name: invoke.f, operation }]
+    if (wasHit && KILLED.includes(result.exitCode)) return []
+    // Before the first fault, a command has the quiet that it asks for.
+    const isQuiet = episodes.every(({ requestedAt }) => requestedAt > completion!.time)
+    const { stopsFaults: _, ...judged } = result
+    return [{ ...(isQuiet ? judged : result), node, name: invoke.f, operation }]
   })
 }
 
@@ -138,11 +140,15 @@ export const templateChecker: Checker = withRules(
     const checks = listing.commands.filter(({ name }) => isFinal(name)).length
     const checked = judged.filter(({ name }) => isFinal(name)).length
     const drivers = judged.filter(({ name }) => name.includes('_driver_')).length
+    const anytime = judged.filter(({ name }) => name.startsWith('anytime_')).length
+    const hasDrivers = listing.commands.some(({ name }) => name.includes('_driver_'))
+    const unjudged = all.find(({ name }) => !judged.some((one) => one.name === name))
     const verdict = makeVerdict(
       // If a command could not start, the failures of the others may follow from that.
       unexecuted ? [] : failures.filter((one) => byName.get(one.name) === one).map(toAnomaly),
       [
         unexecuted && `a command could not be executed: ${describe(unexecuted)}`,
+        unjudged && `${unjudged.name} was never judged, because it asks to stop the faults`,
         unfinished && `${unfinished.invoke.f} did not end: ${unfinished.completion?.error}`,
         hasFinished && checked >= checks
           ? undefined
@@ -151,7 +157,12 @@ export const templateChecker: Checker = withRules(
               reason: `only ${checked} of the template's ${checks} final checks have run; finally_ needs drivers that end by themselves`,
             },
       ],
-      { commands: judged.length, drivers, checks: checked, tested: drivers + checked },
+      {
+        commands: judged.length,
+        drivers,
+        checks: checked,
+        tested: (hasDrivers ? drivers : anytime) + checked,
+      },
       undefined,
     )
     return { ...verdict, notes: listNotes(listing, operations, all) }

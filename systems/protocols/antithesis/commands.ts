@@ -4,6 +4,7 @@ import {
   type CommandResult,
   DefiniteError,
   type TemplateCommand,
+  UsageError,
 } from '../../../harness/index.ts'
 
 const TEMPLATES = '/opt/antithesis/test/v1'
@@ -32,10 +33,24 @@ rm -rf "$1"`
 
 const KILL = 'read pid <"$1/pid" && { kill -s KILL -- "-$pid" || kill -s KILL "$pid"; }'
 
-/** Lists the executables in all containers, each with its template. A container that has ended, or that has no shell, has none. */
+/**
+ * Without a shell, only the error for executing the folder of templates tells whether it exists.
+ * @throws UsageError if it does, because its commands could neither run nor fail
+ */
+const refuseWithoutShell = async (cluster: Cluster, node: string): Promise<string> => {
+  const error = await cluster.exec(node, [TEMPLATES]).catch((thrown: unknown) => thrown)
+  if (!/permission denied|is a directory/i.test(String(Object(error).message))) return ''
+  throw new UsageError(
+    `--client antithesis: ${node} has ${TEMPLATES}, but no sh; expected an image with sh`,
+  )
+}
+
+/** Lists the executables in all containers, each with its template. A container that has ended has none. */
 export const listExecutables = async (cluster: Cluster, nodes: readonly string[]) => {
   const outputs = await Promise.all(
-    nodes.map((node) => cluster.exec(node, ['sh', '-c', LIST]).catch(() => '')),
+    nodes.map((node) =>
+      cluster.exec(node, ['sh', '-c', LIST]).catch(() => refuseWithoutShell(cluster, node)),
+    ),
   )
   return nodes.flatMap((node, at) =>
     outputs[at]!.split('\n')

@@ -28,10 +28,10 @@ const prepareTemplate = async (
   const found = (await listExecutables(target.cluster, nodes)).filter(([, { name }]) =>
     COMMAND.test(name),
   )
-  const withDriver = found.filter(([, { name }]) => name.includes('_driver_'))
+  const withDriver = found.filter(([, { name }]) => /_driver_|^anytime_/.test(name))
   if (withDriver.length === 0)
     throw new UsageError(
-      '--client antithesis: no container has a driver; expected an executable such as ' +
+      '--client antithesis: no container has a driver or an anytime_ command; expected an executable such as ' +
         '/opt/antithesis/test/v1/NAME/parallel_driver_NAME, in an image with sh',
     )
   const templates = [...new Set(withDriver.map(([template]) => template))].toSorted()
