@@ -41,6 +41,9 @@ const exclude = [
 /** Node loads the built code itself. */
 const server = { deps: { external: [/\/dist\//] } }
 
+// All workers inherit this, so that the runs of a seed are the same on every day.
+process.env.SCHISM_START_DATE = '2030-01-01'
+
 /** For tests that download nothing: Node reads these certificates at every start, which triples the time that it takes. */
 const env = {
   NODE_EXTRA_CA_CERTS: '',

@@ -6,7 +6,13 @@ import {
   type OptionValue,
 } from '../checkers/core/options.ts'
 import { backendNames } from './backends.ts'
-import { type ParameterName, type RunParameters, runParameters } from './run-parameters.ts'
+import {
+  isStartDate,
+  type ParameterName,
+  type RunParameters,
+  runParameters,
+  START_DATE_PROBLEM,
+} from './run-parameters.ts'
 
 type Table = typeof runParameters
 
@@ -36,6 +42,7 @@ export const parameterValues = z.object({
   ...declaredShape,
   faults: z.array(z.string()).readonly().default([]),
   backend: z.enum(backendNames).exactOptional(),
+  startDate: z.string().refine(isStartDate, { error: START_DATE_PROBLEM }).exactOptional(),
   /** The types of the expected anomalies, separated by commas; empty for any. */
   expect: z.string().exactOptional(),
   seed: declaredShape.seed.unwrap(),

@@ -175,6 +175,12 @@ export const runParameters = {
       'on virtual time, what survives a power failure: what ext4 promises, or only what POSIX does',
     usually: 'ext4',
   },
+  startDate: {
+    type: 'text',
+    summary: 'on virtual time, the day on which the clocks start, as YYYY-MM-DD',
+    usually:
+      'tomorrow for your own containers, so that their certificates are valid; otherwise 2030-01-01',
+  },
   assertions: {
     type: 'choice',
     choices: ['on', 'off'],
@@ -239,6 +245,12 @@ export const FAULT_ALIASES: ReadonlyMap<string, string> = new Map([
 export const resolveFaultAlias = (text: string): string =>
   text.replace(/^[^:]*/, (name) => FAULT_ALIASES.get(name) ?? name)
 
+/** Nanoseconds since 1970 must fit into 63 bits, also with a clock fault. */
+export const isStartDate = (text: string): boolean =>
+  /^20\d\d-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text) === true
+
+export const START_DATE_PROBLEM = 'expected a day from 2000 to 2099, such as 2030-01-01'
+
 /** Parsers for the text parameters that have their own syntax. */
 const grammars: Partial<Record<ParameterName, (text: string) => Parsed>> = {
   faults: (text) => ({
@@ -251,6 +263,7 @@ const grammars: Partial<Record<ParameterName, (text: string) => Parsed>> = {
     /^violation(:|$)/.test(text)
       ? { value: text.slice('violation:'.length) }
       : { problem: 'expected violation or violation:ANOMALY' },
+  startDate: (text) => (isStartDate(text) ? { value: text } : { problem: START_DATE_PROBLEM }),
   expectLatency: (text) =>
     parseLatencyGoals(text) === undefined
       ? { problem: 'expected limits such as p50=400ms,p99=500ms,max=1s' }

@@ -6,6 +6,7 @@
  * - The process started during a fault and gave up before it served, for example because it reached no peer.
  * - The process refused, without a panic, to start on data that a power failure or a disk error may have torn, and
  *   `mayRefuseTornFiles` accepts that.
+ * - The node may be a job, and has ended with code 0.
  * - The node expects a supervisor to restart it, and it stopped in an orderly way.
  *
  * The run restarts such a node after the last heal. If the new process ends too, no fault explains it any more, unless the
@@ -97,6 +98,8 @@ const findExcuse = (
   { mayRefuseTornFiles }: CrashOptions,
 ): string | undefined => {
   if (exit.isNeverIntended === true) return undefined
+  if (exit.hasFinished === true)
+    return 'it has no port, so schism takes it for a job that has done its work'
   const harmful = episodes.findLast((episode) => mayHaveCausedExit(episode, exit))
   if (harmful !== undefined)
     return `a server may stop after the fault ${formatEpisodeName(harmful)}`

@@ -55,6 +55,8 @@ export interface Exit {
   readonly isNeverIntended?: true
   /** In production a supervisor restarts the node, so it may exit in order to be restarted. */
   readonly isSupervised?: true
+  /** The node has ended with code 0, and nothing says that it must keep running. */
+  readonly hasFinished?: true
   readonly killedBy?: 'lack-of-memory' | 'outsider'
 }
 

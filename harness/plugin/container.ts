@@ -110,12 +110,21 @@ export interface ContainerSettings {
   readonly volumes?: readonly VolumeMount[]
   /** Its volumes and its data folder start without the image's files, and all users can write to them. New files get this group. */
   readonly emptyVolumes?: { readonly gid?: number }
-  /** Makes the engine restart the container after a failure. Only for containers that are not targets of faults. */
-  readonly restarts?: true
+  /**
+   * After which exits schism restarts the container, as Docker does: after 100 ms, and twice as late each time that it ends within
+   * ten seconds. A helper is watched for crashes only if it has this setting.
+   */
+  readonly restart?: 'no' | 'on-failure' | 'always'
+  /** Nothing says that the container must keep running. If it ends with code 0 and is not restarted, it has done its work. */
+  readonly mayFinish?: true
   /** The container is a helper that does a job and exits. The system is not ready before it has exited with code 0. */
   readonly isOneShot?: true
   /** Health check, run in the container. Exit code 0 means ready. */
   readonly health?: readonly string[]
+  /** The time before each health check while the container starts, ms. Default: schism checks several times a second. */
+  readonly healthIntervalMs?: number
+  /** How long the container may take to become healthy, ms, if that is more than a minute. */
+  readonly healthyWithinMs?: number
   readonly after?: readonly StartsAfter[]
 }
 

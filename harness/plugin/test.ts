@@ -7,7 +7,8 @@ import type { Workload } from './workload.ts'
 /** A workload that brings its own system and client. */
 export interface Test extends Workload {
   /** Its paths are relative to the test's file. */
-  readonly services: Pick<ComposeSystem, 'compose'> & Partial<ComposeSystem>
+  readonly services: Pick<ComposeSystem, 'compose'> &
+    Partial<ComposeSystem> & { readonly jobs?: readonly string[] }
   /** The parameters that the file sets. The command line overrides them. */
   readonly parameters: Partial<RunParameters>
   readonly protocol: Protocol

@@ -55,9 +55,23 @@ export const hostFacts = {
   cpus: String(cpus().length),
 }
 
+const DAY_MS = 86_400_000
+
+/**
+ * A user's containers may have certificates, which were made up to today. So on virtual time their clocks start at the next midnight.
+ * Tests and benchmarks set `SCHISM_START_DATE`, because the date can change the course of a run.
+ */
+const chooseStartDate = (request: RunRequest): Pick<RunRequest, 'startDate'> => {
+  const { backend = 'docker', userSystem } = request
+  const { isDeterministic, isInMemory } = backendTraits[backend]
+  if (!isDeterministic || isInMemory || userSystem === undefined || testsProgram(request)) return {}
+  const tomorrow = new Date(wallTime().getTime() + DAY_MS).toISOString().slice(0, 10)
+  return { startDate: process.env.SCHISM_START_DATE || tomorrow }
+}
+
 /** Plans a run. @throws UsageError for anything unknown or impossible, before anything starts */
 export const planRun = (asked: RunRequest, catalog: Catalog): RunRecord => {
-  const parsed = parameterValues.safeParse(asked)
+  const parsed = parameterValues.safeParse({ ...chooseStartDate(asked), ...asked })
   if (!parsed.success) throw new UsageError(formatFirstIssue(parsed.error))
   if (parsed.data.rate < MIN_RATE && !testsProgram(asked))
     throw new UsageError(`--rate ${parsed.data.rate}: expected at least ${MIN_RATE}`)

@@ -23,6 +23,7 @@ interface TestedService {
   readonly port?: number
   readonly environment: Target['environment']
   readonly health: readonly string[] | undefined
+  readonly healthIntervalMs?: number
 }
 
 interface DirectoryEntry {
@@ -73,6 +74,9 @@ export const findService = (services: readonly string[], member: string): string
 /** A starting server may reject logins until it has created the user. After this long, the rejection is final. */
 const LOGIN_GRACE_MS = 3000
 
+/** Nothing but the clients waits for these health checks, so a longer interval would only delay the run. */
+const MAX_HEALTH_PAUSE_MS = 1000
+
 const listContainers = ({ nodes, helpers = [] }: Cluster, directory: readonly DirectoryEntry[]) => {
   const services = directory.map(({ name }) => name)
   return [...nodes, ...helpers].map((node) => {
@@ -82,10 +86,9 @@ const listContainers = ({ nodes, helpers = [] }: Cluster, directory: readonly Di
 }
 
 /** Waiting cannot help a healthcheck whose program the image lacks. */
-const refuseMissingCommand = (error: unknown): never => {
-  throw messageOf(error).includes('executable file not found')
-    ? new BrokenClient(`healthcheck of ${messageOf(error)}`)
-    : error
+const refuseMissingCommand = (error: unknown): void => {
+  if (messageOf(error).includes('executable file not found'))
+    throw new BrokenClient(`healthcheck of ${messageOf(error)}`)
 }
 
 class ServiceAccess {
@@ -131,8 +134,7 @@ class ServiceAccess {
   async ready(cluster: Cluster, signal: AbortSignal): Promise<void> {
     await Promise.all(
       [...new Set([...cluster.nodes, ...listServingNodes(cluster)])].map(async (node) => {
-        const { health } = this.serviceOf(node)
-        if (health !== undefined) await cluster.exec(node.name, health).catch(refuseMissingCommand)
+        await this.checkHealth(cluster, node, signal)
         if (!node.serves) return
         try {
           if (this.directory === undefined) await this.learn({ cluster, node, options: {} })
@@ -148,6 +150,22 @@ class ServiceAccess {
         }
       }),
     )
+  }
+
+  /** Each check starts a process, so one that fails is not repeated at once. */
+  private async checkHealth(
+    cluster: Cluster,
+    node: ClusterNode,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { health, healthIntervalMs = 0 } = this.serviceOf(node)
+    if (health === undefined) return
+    await cluster.exec(node.name, health).catch(async (error: unknown) => {
+      refuseMissingCommand(error)
+      if (healthIntervalMs > 0)
+        await cluster.sleep(Math.min(healthIntervalMs, MAX_HEALTH_PAUSE_MS), signal)
+      throw error
+    })
   }
 
   /** Whether a server has been rejecting logins for longer than `LOGIN_GRACE_MS`. */

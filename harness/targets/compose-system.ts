@@ -16,19 +16,25 @@ import {
   withAntithesisFiles,
 } from './antithesis/containers.ts'
 import { type ClientChoice, chooseClient } from './client-choice.ts'
-import { restartPolicyNote } from './compose/keys.ts'
 import { planNetwork, reportNetworkDifferences } from './compose/networks.ts'
 import { ComposeProject } from './compose/read.ts'
 import { type GrantedPrivileges, listUnconfirmedSubnets, requireConsent } from './compose/rights.ts'
-import { completeSelection } from './compose/roles.ts'
+import { completeSelection, mayFinish } from './compose/roles.ts'
 import {
   countReplicas,
+  isJob,
   listContainers,
   listDependencies,
   type ServiceSelection,
   selectServices,
 } from './compose/select.ts'
-import { buildNodeSpec, findHealthCommand, listTcpPorts, resolveImage } from './compose/spec.ts'
+import {
+  buildNodeSpec,
+  findHealthCommand,
+  listTcpPorts,
+  readHealthTimes,
+  resolveImage,
+} from './compose/spec.ts'
 import { reportVolumeDifferences } from './compose/volumes.ts'
 import describeClients, { findService, type SystemClientFields } from './compose-clients.ts'
 import { findSpecProblem, withContainerRules } from './container-rules.ts'
@@ -48,6 +54,8 @@ export interface ComposeSystem extends ClientChoice, GrantedPrivileges {
   readonly clientServices?: readonly string[]
   /** Globs of extra services to start, although no tested service depends on them. */
   readonly helpers?: readonly string[]
+  /** The services that end when their work is done. The system is ready only after that. */
+  readonly jobs?: readonly string[]
   /** The port that clients use. By default, it is inferred from the compose file. */
   readonly port?: number
 }
@@ -62,6 +70,7 @@ export const createComposeSystem = (
   const file = new ComposeProject(asked.compose, {
     shell,
     envFiles: asked.envFiles ?? [],
+    jobs: asked.jobs ?? [],
   })
   const { runs } = client.protocol
   const wanted = completeSelection(file, asked, client.protocol)
@@ -74,6 +83,7 @@ export const createComposeSystem = (
     }),
     environment: file.variablesOf(name),
     health: findHealthCommand(file.service(name)),
+    ...omitUndefined({ healthIntervalMs: readHealthTimes(file.service(name)).healthIntervalMs }),
   }))
   const specs = new Map<string, NodeSpec>()
   for (const service of composed.participants) {
@@ -100,9 +110,6 @@ export const createComposeSystem = (
   const system = withContainerRules(file.file, composed.system(describeClients(data, catalog)))
   if (runs === 'commands' && !hasSeededRandomness)
     file.remark('the random numbers of the SDKs are not seeded, because this machine is not x86-64')
-  for (const service of selection.tested)
-    if (!['no', 'false', undefined].includes(file.service(service).restart))
-      file.remark(`restart is ignored: ${restartPolicyNote}`, service)
   file.remarkShared(composed.participants)
   reportNetworkDifferences(file, composed.participants)
   const { remarks, variables } = file
@@ -176,6 +183,10 @@ class Composed {
     const size = tested.reduce((sum, service) => sum + countReplicas(file, service), 0)
     const helpers = selection.helpers.flatMap((service) => listContainers(file, service, selection))
     const image = resolveImage(file, tested[0]!)
+    const waitsMs = this.participants.flatMap(
+      (name) => readHealthTimes(file.service(name)).healthyWithinMs ?? [],
+    )
+    const omitted = file.manifests?.omitted ?? []
     return {
       summary: `${[...new Set(tested.map((name) => file.groupOf(name)))].join(', ')} of ${file.file}`,
       image,
@@ -189,6 +200,8 @@ class Composed {
             : [size],
       },
       ...clients,
+      ...(waitsMs.length > 0 && { readyMs: Math.max(...waitsMs) }),
+      ...(omitted.length > 0 && { omitted }),
       members: (nodes) =>
         tested.flatMap((service) =>
           listContainers(
@@ -225,17 +238,22 @@ class Composed {
       all.flatMap(({ name }) => (this.serviceOf(name) === other ? [name] : []))
     const plain = buildNodeSpec(file, { service, node, participants }, containersOf)
     const spec = this.hasTemplate ? withAntithesisFiles(plain) : plain
-    if (file.manifests)
-      return completeSpec(
-        spec,
-        file.manifests.containers.get(service)!,
-        all,
-        this.selection.helpers.includes(service),
-      )
-    const { restart = 'no' } = file.service(service)
-    if (restart === 'no' || restart === 'false') return spec
-    if (!this.selection.helpers.includes(service)) return { ...spec, isSupervised: true }
-    return { ...spec, settings: { ...spec.settings, restarts: true } }
+    if (file.manifests) return completeSpec(spec, file.manifests.containers.get(service)!, all)
+    const isHelper = this.selection.helpers.includes(service)
+    const isDeclaredJob = file.jobs.includes(service)
+    const isWaitedFor = isJob(file, service, participants)
+    const isClientTarget = this.selection.serving.includes(service) && !this.hasTemplate
+    const settings = {
+      ...spec.settings,
+      ...(isDeclaredJob && { isOneShot: true as const }),
+      // A job that ran again and again would never count as completed.
+      ...(isHelper &&
+        isWaitedFor &&
+        spec.settings?.restart === 'always' && { restart: 'on-failure' as const }),
+      ...((isHelper || mayFinish(file, service)) &&
+        !isClientTarget && { mayFinish: true as const }),
+    }
+    return { ...spec, settings, ...(settings.restart !== 'no' && { isSupervised: true }) }
   }
 
   private serviceOf(member: string): string {

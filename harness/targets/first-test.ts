@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../base/errors.ts'
 import { ComposeProject } from './compose/read.ts'
-import { findEntryService, listByRole } from './compose/roles.ts'
+import { findEntryService, guessJobs, listByRole } from './compose/roles.ts'
 import { listTcpPorts } from './compose/spec.ts'
 
 /** The names that docker compose looks for, in its order. */
@@ -14,6 +14,7 @@ export interface ScaffoldedTest {
   readonly file: string
   readonly applications: readonly string[]
   readonly databases: readonly string[]
+  readonly jobs: readonly string[]
 }
 
 /** The compose file in a folder, followed by its override file if it has one. Empty if there is none. */
@@ -28,7 +29,7 @@ const formatList = (names: readonly string[]): string =>
 
 const formatTest = (
   files: readonly string[],
-  { applications, databases }: Omit<ScaffoldedTest, 'file'>,
+  { applications, databases, jobs }: Omit<ScaffoldedTest, 'file'>,
   front: { readonly service: string; readonly port: number },
 ): string => `// A test of this project. Run it with "npx schism test". The guide: node_modules/schism/docs/guides/applications.md
 import { conserved, defineTest, eventually, exactlyOnce, idempotent } from 'schism/test'
@@ -41,12 +42,16 @@ export default defineTest({
       : `\n  // Add a database (${databases.join(', ')}) if it is meant to keep its data when it is killed.`
   }
   services: ${formatList(applications)},
+  // The clients call this service. A path goes to http://${front.service}:${front.port}.
+  clientServices: ${formatList([front.service])},
+  // These services end when their work is done, and the clients wait for that.
+  jobs: ${formatList(jobs)},
 
   // 1. Create what the actions need, or log in. The actions get the result as app.setup.
   // setup: (app) => app.post('/accounts', { name: 'test', balance: 100 }),
   // headers: { 'x-api-key': 'test' },
 
-  // 2. Replace this action with what your clients do. A path goes to http://${front.service}:${front.port}.
+  // 2. Replace this action with what your clients do.
   actions: {
     home: async (app) => (await app.fetch('/')).status,
     // order: {
@@ -73,8 +78,9 @@ export const scaffoldTest = (folder: string, files: readonly string[]): Scaffold
     files.map((name) => (folder === process.cwd() ? name : join(folder, name))),
     { shell: process.env },
   )
-  const applications = listByRole(project, 'application')
-  const databases = listByRole(project, 'database')
+  const jobs = guessJobs(project)
+  const applications = listByRole(project, 'application').filter((name) => !jobs.includes(name))
+  const databases = listByRole(project, 'database').filter((name) => !jobs.includes(name))
   const service = findEntryService(project)
   if (service === undefined || !applications.includes(service))
     throw new UsageError(
@@ -82,6 +88,9 @@ export const scaffoldTest = (folder: string, files: readonly string[]): Scaffold
         `To test a database, use: schism test --compose ${files[0]} --service NAME --client NAME`,
     )
   const front = { service, port: listTcpPorts(project, service)[0]! }
-  writeFileSync(join(folder, TEST_FILE), formatTest(files, { applications, databases }, front))
-  return { file: TEST_FILE, applications, databases }
+  writeFileSync(
+    join(folder, TEST_FILE),
+    formatTest(files, { applications, databases, jobs }, front),
+  )
+  return { file: TEST_FILE, applications, databases, jobs }
 }

@@ -70,7 +70,9 @@ export const checkProcessesRunning = async (
   { targets }: Pick<Injection, 'targets'>,
 ): Promise<Evidence> => {
   const states = await readStates(cluster, targets)
-  const running = states.filter(({ state }) => state === 'running').length
+  const running = states.filter(
+    ({ state }, at) => state === 'running' || cluster.processes.hasFinished?.(targets[at]!),
+  ).length
   const pids = states.map(({ pid }) => pid ?? null)
   return buildEvidenceFromCount(running, targets, 'processes run again', { pids })
 }

@@ -111,7 +111,7 @@ export const joinProcesses = (hosts: readonly HostCapability<Processes>[]): Proc
       },
     }),
   )
-  return joinHosts<Processes>({
+  return joinHosts<Omit<Processes, 'hasFinished'>>({
     kill: 'nodes',
     terminate: 'nodes',
     start: 'nodes',

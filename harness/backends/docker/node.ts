@@ -24,9 +24,8 @@ const logRotation = { 'max-size': '32m', 'max-file': '2' }
 /** Translates a node's settings for the engine. Network settings are left out, because they belong to its holder container. */
 const hostSettings = (settings: ContainerSettings): HostConfig => {
   const { limits = [], sharedMemoryBytes, memoryFolders = {} } = settings
-  const { capabilities = [], withoutCapabilities = [], groups = [], restarts } = settings
+  const { capabilities = [], withoutCapabilities = [], groups = [] } = settings
   return {
-    ...(restarts === undefined ? {} : { RestartPolicy: { Name: 'on-failure' } }),
     CapAdd: [...capabilities],
     CapDrop: [...withoutCapabilities],
     GroupAdd: [...groups],
@@ -84,7 +83,7 @@ export interface DockerNode {
   readonly stopSignal: string
   readonly isSupervised: true | undefined
   readonly restartPolicy?: RestartPolicy | undefined
-  readonly isOneShot?: true | undefined
+  readonly lifetime?: Pick<ContainerSettings, 'isOneShot' | 'restart' | 'mayFinish'> | undefined
   /** When schism last restarted it during the first start. Errors that it logged earlier do not explain a later exit. */
   restartedAt?: Date
   /** The loop device of the data folder, if that is a file system of its own. */
@@ -130,7 +129,7 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
     stopSignal: request.spec.stopSignal ?? 'SIGTERM',
     isSupervised: request.spec.isSupervised,
     restartPolicy: chooseRestartPolicy(request.spec),
-    isOneShot: request.spec.settings?.isOneShot,
+    lifetime: request.spec.settings,
     helperImage: request.agentImage,
     labels: request.labels,
     uploads: request.uploads,

@@ -12,7 +12,7 @@ import { chooseDataFolder } from '../shared/data-folder.ts'
 import { callEngine, type Engine } from '../shared/engine/engine.ts'
 import type { RunImages } from '../shared/engine/images.ts'
 import { quoteLogs, type StartingNode } from '../shared/ready.ts'
-import { Restarts } from '../shared/restarts.ts'
+import { chooseDependencyTimeoutMs, Restarts } from '../shared/restarts.ts'
 import { runCommand } from './channel.ts'
 import { inspectNode } from './containers.ts'
 import { containerName, createNode, type DockerNode, type NodeRequest } from './node.ts'
@@ -32,8 +32,8 @@ interface NodesRequest extends Pick<NodeRequest, 'subnet' | 'labels' | 'storage'
   readonly images: RunImages
 }
 
-/** How long a node waits for a dependency. */
-const DEPENDENCY_TIMEOUT_MS = 60_000
+/** A start says what it waits for after this time. */
+const SLOW_MS = 5000
 const pollMs = 200
 
 interface CreatedNode {
@@ -91,7 +91,7 @@ export const startNodes = (
       const { node, spec } = await created.get(peer.name)!
       if (nth >= own.length && !isHelper) return { node, spec }
       for (const after of spec.settings?.after ?? [])
-        await awaitNode(after, await started.get(after.name)!, running, request.signal)
+        await awaitNode(after, await started.get(after.name)!, running, request)
       await callEngine(`start ${node.name}`, () => node.engine.getContainer(node.container).start())
       running.nodes.push(toStartingNode(node))
       return { node, spec }
@@ -155,10 +155,14 @@ const awaitNode = async (
   { name, until }: StartsAfter,
   { node, spec }: CreatedNode,
   { nodes, restarts }: StartedNodes,
-  signal: AbortSignal,
+  { signal, progress }: ClusterRequest,
 ): Promise<void> => {
   if (until === 'started') return
   const begun = monotonicMs()
+  const timeoutMs = chooseDependencyTimeoutMs(until, spec)
+  const intervalMs = spec.settings?.healthIntervalMs ?? 0
+  let checkAt = begun + intervalMs
+  let hasTold = false
   for (;;) {
     signal.throwIfAborted()
     await restarts.restartExited(nodes)
@@ -170,16 +174,22 @@ const awaitNode = async (
     const hasEnded =
       State.Status === 'exited' && !(State.ExitCode === 0 ? afterSuccess : afterFailure)
     if (until === 'completed' && State.Status === 'exited' && State.ExitCode === 0) return
-    const isLate = monotonicMs() - begun > DEPENDENCY_TIMEOUT_MS
+    const isLate = monotonicMs() - begun > timeoutMs
     if (hasEnded || isLate) {
       const what = isLate
-        ? `is not ${until} after ${DEPENDENCY_TIMEOUT_MS / 1000} s`
+        ? `is not ${until} after ${timeoutMs / 1000} s`
         : `ended with ${State.ExitCode}`
       const reason = `${name} ${what}`
       throw new NotReady(reason, reason, await quoteLogs([toStartingNode(node)]))
     }
-    const isUp = State.Status === 'running'
-    if (until === 'healthy' && isUp && (await isHealthy(node, spec, State.Health?.Status))) return
+    if (until === 'healthy' && State.Status === 'running' && monotonicMs() >= checkAt) {
+      if (await isHealthy(node, spec, State.Health?.Status)) return
+      checkAt = monotonicMs() + intervalMs
+    }
+    if (!hasTold && monotonicMs() - begun > SLOW_MS) {
+      hasTold = true
+      progress(`waiting: ${name} is not ${until} yet`)
+    }
     await sleep(realClock(), milliseconds(pollMs), signal)
   }
 }

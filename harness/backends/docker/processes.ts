@@ -180,7 +180,9 @@ const start = async (engine: Engine, node: DockerNode, exits: ExitWatcher): Prom
     node,
     async () => (await callEngine(`start ${node.name}`, request, alreadyInState)) ?? false,
   )
-  if ((await inspectNode(node)).State.Running) return restoreLimits(node)
+  const { Running, ExitCode } = (await inspectNode(node)).State
+  if (Running) return restoreLimits(node)
+  if (ExitCode === 0 && node.lifetime?.mayFinish) return
   const lines = await readLastLines(node, 5)
   throw new EnvironmentError(`${node.name} ended as soon as it started: ${lines.join('; ')}`)
 }

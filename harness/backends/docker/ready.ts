@@ -13,15 +13,25 @@ interface ContainerRequest extends Omit<ReadyRequest, 'clock' | 'nodes' | 'helpe
 
 const ALREADY_RUNNING = 304
 
+/** Starts a container that has ended. @returns false if it runs already */
+export const restartContainer = async (node: DockerNode): Promise<boolean> => {
+  const start = () =>
+    node.engine
+      .getContainer(node.container)
+      .start()
+      .then(() => true)
+  return (await callEngine(`restart ${node.name}`, start, [ALREADY_RUNNING])) ?? false
+}
+
 export const toStartingNode = (node: DockerNode): StartingNode => ({
   name: node.name,
   address: node.addresses.ipv4,
   restartPolicy: node.restartPolicy,
-  isOneShot: node.isOneShot,
+  isOneShot: node.lifetime?.isOneShot,
+  mayFinish: node.lifetime?.mayFinish,
   start: async () => {
     node.restartedAt = wallTime()
-    const start = () => node.engine.getContainer(node.container).start()
-    await callEngine(`restart ${node.name}`, start, [ALREADY_RUNNING])
+    await restartContainer(node)
   },
   readExitCode: async () => {
     const { Running, ExitCode } = (await inspectNode(node)).State

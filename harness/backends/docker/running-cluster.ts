@@ -12,6 +12,7 @@ import type { RunImages } from '../shared/engine/images.ts'
 import { clusterMembership, restrictToMembers } from '../shared/membership.ts'
 import { createTcpMessages } from '../shared/node/messages.ts'
 import { ContactedNodeTracker } from '../shared/ready.ts'
+import { Supervision } from '../shared/supervision.ts'
 import { createContainerAccess, execInNode } from './access.ts'
 import type { Agent } from './agent.ts'
 import { ContainerAssertions } from './assertions.ts'
@@ -29,7 +30,7 @@ import { createNodeNetwork } from './network.ts'
 import { containerName, type DockerNode, writeFiles } from './node.ts'
 import { isPodman } from './podman.ts'
 import { createNodeProcesses } from './processes.ts'
-import { awaitReady } from './ready.ts'
+import { awaitReady, restartContainer } from './ready.ts'
 import { createNodeResources } from './resources.ts'
 import type { Addresses } from './subnet.ts'
 import { createNodeTraffic } from './traffic/traffic.ts'
@@ -100,7 +101,9 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
   const joined = new Set<string>()
   const exits = new ExitWatcher()
   const assertions = createAssertions(parts)
-  const processes = restrictToMembers(createProcesses(parts, exits, assertions), outside, system)
+  const unsupervised = restrictToMembers(createProcesses(parts, exits, assertions), outside, system)
+  const supervision = createSupervision(parts, unsupervised, exits)
+  const processes = supervision.wrap(unsupervised)
   const containers = [...parts.nodes, ...helpers]
   const ends = [...nodes, ...helpers]
   const members = ends.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
@@ -144,7 +147,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
       synced ??= syncAllVolumes(parts)
       await synced
     },
-    ...createOutputReaders(nodes, exits),
+    ...createOutputReaders(nodes, helpers, exits, supervision),
     readLoad: async () => Math.max(...(await Promise.all(hosts.map(readLoad)))),
     saveLogs: (folder) => contact.unlessEngineIsGone(() => saveLogs(containers, folder, begun)),
     ...(canReset(request)
@@ -245,11 +248,38 @@ const createProcesses = (
   return assertions?.readBeforeStart(processes) ?? processes
 }
 
+const createSupervision = (
+  { nodes, helpers }: ClusterParts,
+  processes: Processes,
+  exits: ExitWatcher,
+) =>
+  new Supervision(
+    realClock('without polling'),
+    [...nodes, ...helpers].map((node) => {
+      const isHelper = helpers.includes(node)
+      const start = () =>
+        isHelper
+          ? exits.whileStarting(node, () => restartContainer(node))
+          : processes.start([node.name])
+      return { ...node.lifetime, name: node.name, isHelper, start }
+    }),
+  )
+
 const createOutputReaders = (
   nodes: readonly DockerNode[],
+  helpers: readonly DockerNode[],
   exits: ExitWatcher,
+  supervision: Supervision,
 ): Pick<RunningCluster, 'watchNodes' | 'readOutput'> => ({
-  watchNodes: (observe) => exits.begin(nodes, observe),
+  watchNodes: (observe) => {
+    const watched = [...nodes, ...helpers.filter(({ lifetime }) => lifetime?.restart !== undefined)]
+    const watch = exits.begin(watched, (exit) => supervision.handleExit(exit, observe))
+    const stop = (): void => {
+      watch.stop()
+      supervision.stop()
+    }
+    return { ...watch, stop }
+  },
   readOutput: (name) => {
     const node = findNode(nodes, name)
     return readOutput(node, exits.findLastStart(node))

@@ -45,7 +45,8 @@ export const lockstepBackend: Backend = {
     if (missing !== undefined) throw new EnvironmentError(`${missing.says}${advise()}`)
     const { seed, timeLimitS, diskRules = 'ext4' } = run
     const journal = memory?.keep((await import('./journal.ts')).Journal)
-    const settings = { seed, timeLimitS, diskRules, controls, journal, advise }
+    const startDate = run.startDate === undefined ? undefined : new Date(run.startDate)
+    const settings = { seed, timeLimitS, startDate, diskRules, controls, journal, advise }
     if (program !== undefined)
       return (await import('./programs.ts')).lockstepProgramEnvironment(program(run), settings)
     const { lockstepServerEnvironment } = await import('./servers/environment.ts')

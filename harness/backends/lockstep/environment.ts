@@ -22,6 +22,7 @@ const MAX_EVENTS_PER_SECOND = 2_000_000
 export interface LockstepRun {
   readonly seed: number
   readonly timeLimitS: number
+  readonly startDate?: Date | undefined
   /** Returns the advice for what the supervisor cannot run. */
   readonly advise: () => string
   readonly controls: RunControls
@@ -56,7 +57,7 @@ export interface Lockstep {
  * @throws EnvironmentError if this host cannot run the supervisor
  */
 export const lockstepEnvironment = async (
-  { seed, timeLimitS, advise, controls, journal, diskRules }: LockstepRun,
+  { seed, timeLimitS, startDate, advise, controls, journal, diskRules }: LockstepRun,
   createCluster: (lockstep: Lockstep, request: ClusterRequest) => RunningCluster,
   hasRights: (node: string) => boolean = () => true,
 ): Promise<Environment> => {
@@ -83,6 +84,7 @@ export const lockstepEnvironment = async (
       const options = {
         executable,
         seed,
+        startDate,
         traceFile,
         journal,
         onDifference: differences.add.bind(differences),

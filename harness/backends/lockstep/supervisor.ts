@@ -26,6 +26,8 @@ export interface SupervisorOptions {
   /** The result of `ensureSupervisor`. */
   readonly executable: string
   readonly seed: number
+  /** What the clocks show at the start. Default: `FIXED_START_DATE`. */
+  readonly startDate?: Date | undefined
   /** How much processor time a thread may use without a system call. */
   readonly spinLimitMs?: number
   /** The file that gets one line for each step: the time, the process tree, the thread, the call, and the digest so far. */
@@ -55,6 +57,10 @@ export interface JailSettings {
   readonly hasInit?: boolean
   /** The limit in bytes. */
   readonly memory?: number
+  /** Whether the input of the node's main process stays open. Otherwise it is empty. */
+  readonly hasOpenInput?: boolean
+  /** Whether the node can write only to its mounts. */
+  readonly isReadOnly?: boolean
 }
 
 export interface TreeSpec {
@@ -92,6 +98,9 @@ export interface ProcessTree {
 
 type Handlers = { [E in Event]?: (fields: EventFields<E>, time: number) => void }
 
+/** As in `supervisor/skew.c`. */
+export const FIXED_START_DATE = new Date('2030-01-01T00:00:00Z')
+
 const SPIN_LIMIT_MS = 10_000
 /** The memory that a node sees. Programs size their heaps by it, so hosts of about the same size must give the same number. */
 export const NODE_MEMORY_GB = Math.min(8, Math.max(1, Math.round(totalmem() / 2 / 2 ** 30)))
@@ -121,6 +130,7 @@ export class Supervisor implements ClockedProcess {
   digest = ''
   /** How many system calls the scheduler has counted. */
   steps = 0
+  readonly startDate: Date
   private readonly timeline: Timeline
   private readonly trees = new Map<number, { listener: TreeListener; backlogBytes: number }>()
   private readonly questions: ((answer: never) => void)[] = []
@@ -143,6 +153,9 @@ export class Supervisor implements ClockedProcess {
     const { executable, seed, spinLimitMs = SPIN_LIMIT_MS, traceFile, journal } = options
     const argv = [`${seed}`, `${spinLimitMs}`, ...(traceFile === undefined ? [] : [traceFile])]
     this.timeline = new Timeline(executable, argv, traceFile === undefined ? journal : undefined)
+    this.startDate = options.startDate ?? FIXED_START_DATE
+    if (options.startDate)
+      this.send('set_start_date', { seconds: options.startDate.getTime() / 1000 })
   }
 
   /**
@@ -203,7 +216,14 @@ export class Supervisor implements ClockedProcess {
   createJail(node: number, hostname: string, settings: JailSettings = {}): void {
     const memory = NODE_MEMORY_GB * 2 ** 30
     const defaults = { image: '', user: 0, group: 0, hasInit: true, memory }
-    this.send('create_jail', { node, hostname, ...defaults, ...settings })
+    this.send('create_jail', {
+      node,
+      hostname,
+      hasOpenInput: false,
+      isReadOnly: false,
+      ...defaults,
+      ...settings,
+    })
   }
 
   /** Sets how far the wall clock of a node is ahead. */

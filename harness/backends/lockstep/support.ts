@@ -73,12 +73,10 @@ export const listLockstepAbilities = ({ program }: Pick<Target, 'program'>): rea
 /** Refuses a node that would behave differently without one of its settings. */
 export const whySettingsUnsupported = (
   node: string,
-  { openInput, readOnly, portRedirects: [redirect] = [] }: ContainerSettings = {},
+  { portRedirects = [] }: ContainerSettings = {},
 ): string | undefined => {
-  if (openInput) return `cannot keep the standard input of ${node} open`
-  if (redirect)
-    return `cannot redirect port ${redirect.from} of ${node} to ${redirect.to}, as a Service with another targetPort does`
-  return readOnly ? `cannot make the files of ${node} read-only` : undefined
+  const redirect = portRedirects.find(({ protocol }) => protocol === 'udp')
+  return redirect && `cannot redirect the UDP port ${redirect.from} of ${node} to ${redirect.to}`
 }
 
 /** The supervisor knows only whole nodes, and its timers depend on the monotonic clock. */

@@ -108,7 +108,8 @@ const withStartCheck = (request: ReadyRequest): ReadyRequest => {
     for (const node of oneShots)
       if ((await node.readExitCode()) !== 0) throw new Error(`${node.name} has not completed`)
     for (const node of supervised)
-      if ((await node.readExitCode()) !== undefined) throw new Error(`${node.name} keeps exiting`)
+      if (![undefined, ...(node.mayFinish ? [0] : [])].includes(await node.readExitCode()))
+        throw new Error(`${node.name} keeps exiting`)
   }
   return { ...request, ask }
 }
@@ -195,8 +196,8 @@ const watchForExits = async (
 }
 
 /**
- * Throws if a node has exited and will not be restarted. A helper counts only during the first start, and only with a nonzero
- * exit code.
+ * Throws if a node has exited and will not be restarted. A helper counts only during the first start. It may end with
+ * code 0, and so may a node that may be a job.
  */
 const throwIfNodeExited = async (request: ReadyRequest, restarts?: Restarts): Promise<void> => {
   const { nodes, helpers = [], isStart, systemName } = request
@@ -204,7 +205,8 @@ const throwIfNodeExited = async (request: ReadyRequest, restarts?: Restarts): Pr
     [...(isStart ? helpers : []), ...nodes].map(async (node) => {
       const code = await node.readExitCode()
       const isFinal = code !== undefined && !restarts?.willRestart(node, code)
-      return { node, code, hasFailed: isFinal && (code !== 0 || nodes.includes(node)) }
+      const mustRun = nodes.includes(node) && !node.mayFinish
+      return { node, code, hasFailed: isFinal && (code !== 0 || mustRun) }
     }),
   )
   const ended = states.filter(({ hasFailed }) => hasFailed)

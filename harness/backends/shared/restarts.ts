@@ -1,9 +1,9 @@
 /**
  * Restarts supervised nodes that exit during the first start, as Kubernetes and Docker's restart policies do. Many applications
- * rely on this: they crash if their database is not up yet.
+ * rely on this: they crash if their database is not up yet. `supervision.ts` takes over once the system is ready.
  */
 import { type Clock, seconds } from '../../base/clock.ts'
-import type { NodeSpec } from '../../plugin/container.ts'
+import type { NodeSpec, StartsAfter } from '../../plugin/container.ts'
 
 /** The pause before each restart. The sum gives a database half a minute to start. */
 const PAUSES_S = [1, 2, 4, 8, 16]
@@ -17,13 +17,16 @@ export const chooseRestartPolicy = ({
   isSupervised,
   settings = {},
 }: NodeSpec): RestartPolicy | undefined => {
-  if (settings.restarts) return 'on-failure'
+  if (settings.restart !== undefined)
+    return settings.restart === 'no' ? undefined : settings.restart
   return isSupervised && (settings.isOneShot ? 'on-failure' : 'always')
 }
 
 export interface RestartableNode {
   readonly name: string
   readonly restartPolicy?: RestartPolicy | undefined
+  /** As in `ContainerSettings`. */
+  readonly mayFinish?: boolean | undefined
   /** Returns undefined unless the node's process has exited. */
   readExitCode(): Promise<number | undefined>
   /** Does nothing if the node runs. */
@@ -73,3 +76,13 @@ export class Restarts {
     this.counts.set(name, this.count(name) + 1)
   }
 }
+
+/** Docker Compose waits for a job without a limit, and a migration may take minutes. */
+const DEPENDENCY_MS = { usual: 60_000, job: 600_000 }
+
+/** How long a container waits until a dependency is healthy or has completed, ms. */
+export const chooseDependencyTimeoutMs = (
+  until: StartsAfter['until'],
+  { settings }: NodeSpec,
+): number =>
+  until === 'completed' ? DEPENDENCY_MS.job : (settings?.healthyWithinMs ?? DEPENDENCY_MS.usual)

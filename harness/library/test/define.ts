@@ -13,6 +13,7 @@ import { listWriters, planTest } from './workload.ts'
 const LISTS = [
   'services',
   'clientServices',
+  'jobs',
   'envFiles',
   'allowCapabilities',
   'allowMounts',

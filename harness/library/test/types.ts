@@ -125,8 +125,10 @@ export interface TestDefinition<
   readonly compose: string | readonly string[]
   /** The services whose processes take faults. Default: all but the databases. The links of all services take faults. */
   readonly services?: readonly string[]
-  /** The services that a bare path goes to. Default: the first application with a published port. */
+  /** The services that a bare path goes to. Default: an application with a published port, as `schism init` would choose it. */
   readonly clientServices?: readonly string[]
+  /** The services that end when their work is done, such as a migration. They take no faults, and the clients wait for their end. */
+  readonly jobs?: readonly string[]
   /** Files with variables, instead of `.env`. */
   readonly envFiles?: readonly string[]
   /** As `--allow-capability`. */

@@ -1,8 +1,10 @@
 /** The usual kind of fault: its plan names nodes by `targets`, which are resolved when it is injected. */
+
 import { z } from 'zod'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { defineFault } from '../../base/define.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
+import type { Cluster } from '../../plugin/cluster.ts'
 import type { ClusterFor, Fault, FaultDeclaration } from '../../plugin/fault.ts'
 import type { Random } from '../../plugin/random.ts'
 import type { Topology } from '../../plugin/topology.ts'
@@ -39,6 +41,19 @@ export interface NodeFault<
     nodes: readonly string[],
     plan: P,
   ) => Promise<D | undefined>
+}
+
+/** A schedule is planned before a node turns out to be a job. A fault that would hit only such nodes hits another one. */
+const withoutFinishedJobs = (
+  { nodes, processes }: Cluster,
+  wanted: readonly string[],
+): readonly string[] => {
+  const isAlive = (name: string): boolean => processes?.hasFinished?.(name) !== true
+  if (wanted.length === 0 || wanted.some(isAlive)) return wanted.filter(isAlive)
+  return nodes
+    .map(({ name }) => name)
+    .filter(isAlive)
+    .slice(0, 1)
 }
 
 type Hit = { readonly targets: readonly string[] }
@@ -89,7 +104,8 @@ export const defineNodeFault = <
     plan,
     unknownNodes: (planned, topology) => unknownTargets(planned.targets, topology),
     async inject(cluster, planned) {
-      const nodes = await choose(cluster, await resolveTargets(cluster, planned.targets), planned)
+      const wanted = withoutFinishedJobs(cluster, await resolveTargets(cluster, planned.targets))
+      const nodes = await choose(cluster, wanted, planned)
       const done = await fault.inject(cluster, nodes, planned)
       return { targets: nodes, done: done ?? ({ targets: nodes } as Json as D) }
     },

@@ -16,8 +16,6 @@ interface SectionKeys {
 }
 
 const limits = 'use the faults cpu and memory to limit nodes'
-export const restartPolicyNote =
-  'once the system is ready, a node that ends is restarted only by a heal, or before the final reads'
 const newNetworkReason = 'each run has a new bridge network'
 
 const parts = {
@@ -53,19 +51,18 @@ const parts = {
     },
   },
   deploy: {
-    known: ['replicas'],
+    known: ['replicas', 'restart_policy'],
     harmless: 'labels update_config rollback_config endpoint_mode',
     ignored: {
       [limits]: 'resources',
-      [restartPolicyNote]: 'restart_policy',
       '"replicas" alone decides the number of containers': 'mode',
       'all nodes run on this machine': 'placement',
     },
   },
   healthcheck: {
-    known: ['test', 'disable'],
-    // These timings have no effect, because schism repeats the health check until it succeeds, for up to a minute.
-    harmless: 'interval timeout retries start_period start_interval',
+    known: ['test', 'disable', 'interval', 'retries', 'start_period', 'start_interval'],
+    // schism waits for a slow check.
+    harmless: 'timeout',
     ignored: {},
   },
   membership: {

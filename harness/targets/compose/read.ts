@@ -4,8 +4,9 @@ import { basename, dirname, join, resolve } from 'node:path'
 import type { z } from 'zod'
 import { getOwnValue } from '../../../checkers/core/maps.ts'
 import { splitAtColons } from '../../../results/platform.ts'
-import type { UsageError } from '../../base/errors.ts'
+import { UsageError } from '../../base/errors.ts'
 import { addPasswordsIn, addSecretVariables } from '../../base/secrets.ts'
+import { formatDidYouMean } from '../../base/suggestion.ts'
 import { findBestIssue } from '../../run/schedule/check.ts'
 import { whyNameInvalid } from '../container-rules.ts'
 import { type Manifests, readManifests } from '../kubernetes/manifests.ts'
@@ -29,6 +30,8 @@ export interface ComposeOptions {
   readonly shell: Readonly<Record<string, string | undefined>>
   /** Env files to read instead of the `.env` beside the first compose file. */
   readonly envFiles?: readonly string[]
+  /** The services that the user has declared to be jobs. */
+  readonly jobs?: readonly string[]
 }
 
 export class ComposeProject {
@@ -36,6 +39,7 @@ export class ComposeProject {
   readonly file: string
   /** The project's name: `COMPOSE_PROJECT_NAME`, else `name` in the files, else the folder's name. */
   readonly name: string
+  readonly jobs: readonly string[]
   /** Present if the files are Kubernetes manifests. Each service is then a pod or an init container. */
   readonly manifests: Manifests | undefined
   /** Maps each remark for the user to the services that it concerns. Remarks are added as services are parsed. */
@@ -46,8 +50,9 @@ export class ComposeProject {
   private readonly read = new Map<string, ComposeService>()
 
   /** Later files override earlier files. @throws UsageError that names the file, line and column */
-  constructor(files: readonly string[], { shell, envFiles = [] }: ComposeOptions) {
+  constructor(files: readonly string[], { shell, envFiles = [], jobs = [] }: ComposeOptions) {
     this.file = files[0]!
+    this.jobs = jobs
     const folder = dirname(resolve(this.file))
     this.manifests = readManifests(files, (line, about) => this.remark(line, about))
     const around = ComposeEnvironment.of(shell).with(
@@ -71,6 +76,11 @@ export class ComposeProject {
         within: [],
       })
     if (this.names.length === 0) throw this.errorAt(['services'], 'expected at least one service')
+    const unknown = jobs.find((job) => !this.names.includes(job))
+    if (unknown !== undefined)
+      throw new UsageError(
+        `jobs: ${this.file} has no service "${unknown}"${formatDidYouMean(unknown, this.names)}`,
+      )
     for (const one of unset)
       this.remark(`variable ${one} is not set, so it is replaced by an empty string`)
   }
@@ -87,7 +97,10 @@ export class ComposeProject {
 
   /** The services that can get faults or clients. Jobs and init containers cannot. */
   get selectable(): readonly string[] {
-    return this.names.filter((name) => !this.manifests?.containers.get(name)?.settings.isOneShot)
+    return this.names.filter(
+      (name) =>
+        !this.jobs.includes(name) && !this.manifests?.containers.get(name)?.settings.isOneShot,
+    )
   }
 
   /** The environment variables that the compose files used. The command that repeats the run must set them. */
@@ -101,6 +114,16 @@ export class ComposeProject {
     if (profiles.length === 0) return false
     const active = this.environment.value('COMPOSE_PROFILES')?.split(',') ?? []
     return !profiles.some((profile) => active.includes(String(profile)))
+  }
+
+  /** The service that builds an image and gives it this name. */
+  findBuilder(image: string): string | undefined {
+    const withTag = (name: unknown): string =>
+      /:[^/]*$/.test(`${name}`) ? `${name}` : `${name}:latest`
+    return this.names.find((name) => {
+      const { build, image: built } = this.sections.services[name]!
+      return (build ?? undefined) !== undefined && withTag(built) === withTag(image)
+    })
   }
 
   variable(name: string): string | undefined {

@@ -2,10 +2,10 @@
 import { posix } from 'node:path'
 import type { Protocol } from '../../plugin/protocol.ts'
 import type { ComposeProject } from './read.ts'
-import { isJob, matchServices, type WantedServices } from './select.ts'
-import { listTcpPorts } from './spec.ts'
+import { countReplicas, isJob, matchServices, type WantedServices } from './select.ts'
+import { findHealthCommand, listTcpPorts, readRestartPolicy } from './spec.ts'
 
-/** `job`: it ends when its work is done. `idle`: it only holds commands. `optional`: it starts only with a profile. */
+/** `job`: it ends when its work is done. `idle`: it only holds commands. `optional`: it has a profile, or no replicas. */
 export type ServiceRole = 'application' | 'database' | 'job' | 'idle' | 'optional'
 
 /** Matches the names of images and programs of databases, caches and brokers. */
@@ -23,7 +23,7 @@ const DATABASE_PORTS = [
 const IDLE = /\b(sleep (inf(inity)?|\d{4,})|tail -[fF] \/dev\/null)$/
 
 export const findRole = (file: ComposeProject, name: string): ServiceRole => {
-  if (file.hasProfile(name)) return 'optional'
+  if (file.hasProfile(name) || countReplicas(file, name) === 0) return 'optional'
   if (isJob(file, name)) return 'job'
   const { image = '', build, entrypoint = [], command = [] } = file.service(name)
   const argv = [...entrypoint, ...command]
@@ -41,14 +41,29 @@ export const listByRole = (file: ComposeProject, ...roles: readonly ServiceRole[
 const firstFilled = (...lists: readonly (readonly string[])[]): readonly string[] =>
   lists.find(({ length }) => length > 0) ?? []
 
-/** The application that the outside world calls: the first one with a published port, or else with any port. */
+/**
+ * Guesses the application that the outside world calls. It prefers one with a published port, then one that the project builds,
+ * then one that no other application depends on, and then the first. `schism init` writes the guess into the test.
+ */
 export const findEntryService = (file: ComposeProject, preferred: readonly string[] = []) => {
   const withPort = [...preferred, ...listByRole(file, 'application', 'database')].filter(
     (name) => listTcpPorts(file, name).length > 0,
   )
   const applications = withPort.filter((name) => findRole(file, name) === 'application')
-  const published = applications.filter((name) => file.service(name).ports?.length)
-  return firstFilled(published, applications, withPort).at(0)
+  const rank = (name: string): number => {
+    const { ports = [], build, image = '' } = file.service(name)
+    const isBuilt = build !== undefined || file.findBuilder(image) !== undefined
+    const isNeeded = applications.some((other) => file.service(other).depends_on?.[name])
+    return 4 * Number(ports.length > 0) + 2 * Number(isBuilt) + Number(!isNeeded)
+  }
+  const chosen = applications.filter((name) => preferred.includes(name))
+  return firstFilled(
+    chosen.filter((name) => rank(name) >= 4),
+    applications,
+    withPort,
+  )
+    .toSorted((a, b) => rank(b) - rank(a))
+    .at(0)
 }
 
 /** Templates often have a container that waits for the others, says that they are ready, and ends. Nobody calls such a service. */
@@ -88,3 +103,20 @@ export const completeSelection = (
     helpers: [...(asked.helpers ?? []), ...helpers],
   }
 }
+
+/** Whether nothing says that a service must keep running: it has no port and no health check. */
+export const mayFinish = (file: ComposeProject, name: string): boolean =>
+  listTcpPorts(file, name).length === 0 && findHealthCommand(file.service(name)) === undefined
+
+const JOB_WORDS =
+  /(^|[^a-z])(migrat\w*|seed\w*|init|setup|bootstrap|create\w*|fixtures?)([^a-z]|$)/i
+
+/** Guesses the jobs of a project, for `schism init`. */
+export const guessJobs = (file: ComposeProject): readonly string[] =>
+  listByRole(file, 'application', 'database', 'job').filter(
+    (name) =>
+      isJob(file, name) ||
+      (JOB_WORDS.test(name) &&
+        mayFinish(file, name) &&
+        readRestartPolicy(file.service(name)) !== 'always'),
+  )

@@ -157,6 +157,30 @@ const networks = z.record(
 
 const integer = z.coerce.number().int()
 
+const UNITS_MS: Readonly<Record<string, number>> = {
+  ns: 1e-6,
+  us: 1e-3,
+  ms: 1,
+  s: 1e3,
+  m: 6e4,
+  h: 3.6e6,
+}
+const DURATION_PART = /([\d.]+)(ns|us|ms|s|m|h)/g
+
+/** A duration as Go writes it, in ms. */
+const durationMs = text
+  .refine((found) => /^0?$/.test(found.replaceAll(DURATION_PART, '')), {
+    error: 'expected a duration such as 5s or 1m30s',
+  })
+  .transform((found) =>
+    Math.ceil(
+      [...found.matchAll(DURATION_PART)].reduce(
+        (sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!,
+        0,
+      ),
+    ),
+  )
+
 /** A service's number of replicas. It has the same maximum as `--nodes`. */
 const replicas = integer.min(0).max(99)
 
@@ -197,8 +221,22 @@ export const serviceSchema = z.object({
   networks: optional(networks),
   links: optional(z.array(z.string())),
   depends_on: optional(dependencies),
-  healthcheck: optional(z.object({ test: optional(healthTest), disable: optional(flag) })),
-  deploy: optional(z.object({ replicas: optional(replicas) })),
+  healthcheck: optional(
+    z.object({
+      test: optional(healthTest),
+      disable: optional(flag),
+      interval: optional(durationMs),
+      retries: optional(integer),
+      start_period: optional(durationMs),
+      start_interval: optional(durationMs),
+    }),
+  ),
+  deploy: optional(
+    z.object({
+      replicas: optional(replicas),
+      restart_policy: optional(z.object({ condition: optional(z.string()) })),
+    }),
+  ),
   scale: optional(replicas),
   stop_signal: optional(z.string()),
   cap_add: optional(z.array(z.string())),

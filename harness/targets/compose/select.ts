@@ -37,7 +37,10 @@ export const selectServices = (
     throw new UsageError(
       `${file.file}: found the services ${groups.join(', ')}; expected --service with those that take faults`,
     )
-  const tested = services.length === 0 ? file.selectable : matchServices(file, services)
+  const chosen = services.length === 0 ? file.selectable : matchServices(file, services)
+  const tested = chosen.filter((name) => countReplicas(file, name) > 0)
+  if (tested.length === 0)
+    throw file.errorAt(['services', chosen[0]!], 'expected at least one replica, found 0')
   // Kubernetes starts everything, and its manifests declare no dependencies.
   const beside = file.manifests ? file.names : matchServices(file, helpers)
   const serving = clientServices.length > 0 ? matchServices(file, clientServices) : tested
@@ -45,7 +48,9 @@ export const selectServices = (
   for (const name of needed)
     for (const other of listDirectDependencies(file, name)) needed.add(other)
   for (const name of needed) refuseCycle(file, [name], new Set())
-  const rest = file.names.filter((name) => !needed.has(name))
+  const rest = file.names.filter(
+    (name) => !needed.has(name) && (file.hasProfile(name) || countReplicas(file, name) > 0),
+  )
   if (rest.length > 0)
     file.remark(
       `not started, because no tested service depends on them (start them with --helper): ${rest.join(', ')}`,
@@ -100,10 +105,7 @@ export const listDependencies = (
 
 export const countReplicas = (file: ComposeProject, service: string): number => {
   const { scale, deploy } = file.service(service)
-  const replicas = scale ?? deploy?.replicas ?? 1
-  if (replicas === 0)
-    throw file.errorAt(['services', service], 'expected at least one replica, found 0')
-  return replicas
+  return scale ?? deploy?.replicas ?? 1
 }
 
 /** The entries of `links`: `SERVICE` or `SERVICE:ALIAS`. */

@@ -4,6 +4,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
 import parseBytes from 'bytes'
 import { omitUndefined } from '../../../results/defined.ts'
+import { READY_MS } from '../../backends/cluster.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
 import { addSecret } from '../../base/secrets.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
@@ -55,6 +56,8 @@ export const resolveImage = (file: ComposeProject, name: string): Image => {
   const { image, build } = file.service(name)
   if (build === undefined) {
     if (image === undefined) throw file.errorAt(['services', name], 'expected image or build')
+    const builder = file.findBuilder(image)
+    if (builder !== undefined) return resolveImage(file, builder)
     const problem = whyImageInvalid(image)
     if (problem !== undefined) throw file.errorAt(['services', name, 'image'], problem)
     return { reference: image }
@@ -139,7 +142,39 @@ const settingsOf = (service: ComposeService): ContainerSettings => {
     init: service.init || undefined,
     readOnly: service.read_only || undefined,
     health: findHealthCommand(service),
+    ...readHealthTimes(service),
+    restart: readRestartPolicy(service),
   })
+}
+
+/** The defaults of Docker. */
+const HEALTH = { retries: 3, startIntervalMs: 5000 }
+
+/**
+ * A check that comes sooner than its interval can pass too early, as for the temporary server with which PostgreSQL sets itself up.
+ * Without a declared interval, schism does not wait for Docker's 30 s.
+ */
+export const readHealthTimes = ({
+  healthcheck,
+}: ComposeService): Pick<ContainerSettings, 'healthIntervalMs' | 'healthyWithinMs'> => {
+  const { interval = 0, retries = HEALTH.retries, start_period = 0 } = healthcheck ?? {}
+  const { start_interval = HEALTH.startIntervalMs } = healthcheck ?? {}
+  const healthIntervalMs = start_period > 0 ? Math.min(interval, start_interval) : interval
+  const healthyWithinMs = start_period + (retries + 1) * interval
+  return {
+    ...(healthIntervalMs > 0 && { healthIntervalMs }),
+    ...(healthyWithinMs > READY_MS && { healthyWithinMs }),
+  }
+}
+
+export const readRestartPolicy = ({
+  restart,
+  deploy,
+}: ComposeService): NonNullable<ContainerSettings['restart']> => {
+  const policy =
+    (deploy?.restart_policy && (deploy.restart_policy.condition ?? 'any')) ?? restart ?? 'no'
+  if (['no', 'none', 'false'].includes(policy)) return 'no'
+  return policy.startsWith('on-failure') ? 'on-failure' : 'always'
 }
 
 /** A container's network aliases, including the name that docker compose would give it. */

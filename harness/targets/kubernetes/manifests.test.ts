@@ -122,7 +122,7 @@ describe('workloads', () => {
     const { specs } = planObjects(all, { services: ['web'] })
     expect(specs['web-0']).toMatchObject({ isSupervised: true })
     expect(specs.seed).toMatchObject({ isSupervised: true, settings: { isOneShot: true } })
-    expect(specs.agent).toMatchObject({ settings: { restarts: true } })
+    expect(specs.agent).toMatchObject({ settings: { restart: 'always' } })
   })
 
   test('lists, empty documents and several files are read, and a later object replaces an earlier one', () => {

@@ -34,6 +34,8 @@ export interface Manifests {
   readonly containers: ReadonlyMap<string, PodContainer>
   /** The workloads whose configuration names a Service or a pod of another workload. Partitions prefer to cut these links. */
   readonly calls: readonly Dependency[]
+  /** The workloads that schism does not run. */
+  readonly omitted: readonly string[]
   /** Builds an error at the container from which a path in `sections` was translated. */
   errorAt(path: YamlPath, message: string): UsageError
 }
@@ -66,6 +68,7 @@ export const readManifests = (
     },
     containers: new Map(all.map((one) => [one.name, describeContainer(one, all, services)])),
     calls: listCalls(all, services),
+    omitted: found.flatMap(({ kind, name }) => (kind === 'CronJob' ? [`${kind}/${name}`] : [])),
     errorAt: ([, service], message) =>
       all.find(({ name }) => name === service)?.place.error(message) ??
       new UsageError(`${files[0]}: ${message}`),

@@ -22,16 +22,19 @@ export const completeSpec = (
   spec: NodeSpec,
   container: PodContainer,
   peers: readonly Peer[],
-  isHelper: boolean,
 ): NodeSpec => {
   const { pod, isRestarted, dataFolder, settings } = container
-  // The engine restarts the helpers that keep running, because schism does not watch them during the run.
-  const isLeftToEngine = isHelper && !settings.isOneShot
+  const policy = settings.isOneShot ? 'on-failure' : 'always'
   const complete: NodeSpec = {
     ...spec,
     ...omitUndefined({ dataFolder }),
-    ...(isRestarted && !isLeftToEngine && { isSupervised: true }),
-    settings: { ...spec.settings, ...settings, ...(isLeftToEngine && { restarts: true }) },
+    ...(isRestarted && { isSupervised: true }),
+    settings: {
+      ...spec.settings,
+      ...settings,
+      restart: isRestarted ? policy : 'no',
+      ...(settings.isOneShot && { mayFinish: true }),
+    },
   }
   const { address } = peers.find(({ name }) => name === pod)!
   return JSON.parse(JSON.stringify(complete).replaceAll(POD_ADDRESS, address))

@@ -11,7 +11,7 @@ import type { RunningCluster } from '../../cluster.ts'
 import { formatMessageLine } from '../../shared/message-log.ts'
 import type { EventFields } from '../protocol.ts'
 import type { Supervisor } from '../supervisor.ts'
-import type { DecodedTraffic } from './decode-worker.ts'
+import type { DecodedTraffic, DecodingTask } from './decode-worker.ts'
 import { maskBytes, maskPackets } from './masking.ts'
 import type { Packet } from './packet.ts'
 import { toPrintableText } from './readable.ts'
@@ -44,7 +44,7 @@ export class Capture {
   private bytes = 0
   private fullAt: number | undefined
 
-  constructor(private readonly supervisor: Pick<Supervisor, 'send' | 'listen'>) {
+  constructor(private readonly supervisor: Pick<Supervisor, 'send' | 'listen' | 'startDate'>) {
     supervisor.send('capture_packets', {})
     supervisor.listen('packet', (packet, at) => this.keep(this.packets, { ...packet, at }))
     supervisor.listen('disk_call', (call, at) => this.keep(this.diskCalls, { ...call, at }))
@@ -102,10 +102,11 @@ export class Capture {
     const file = new URL('./decode-worker.js', import.meta.url)
     const captured = Math.min(this.bytes, MAX_BYTES)
     const memoryBytes = DECODE_BYTES.least + DECODE_BYTES.perCapturedByte * captured
-    const pool = workerPool<readonly Packet[], DecodedTraffic>(file, { threads: 1, memoryBytes })
+    const pool = workerPool<DecodingTask, DecodedTraffic>(file, { threads: 1, memoryBytes })
     const signal = AbortSignal.timeout(DECODE_MS)
+    const startS = this.supervisor.startDate.getTime() / 1000
     try {
-      return await pool.run(maskPackets(this.packets), { signal })
+      return await pool.run({ masked: maskPackets(this.packets), startS }, { signal })
     } catch (error) {
       const isOutOfMemory = Object(error).code === 'ERR_WORKER_OUT_OF_MEMORY'
       if (!isOutOfMemory && !signal.aborted) throw error

@@ -3,6 +3,12 @@ import type { Packet } from './packet.ts'
 import { formatPcap } from './pcap.ts'
 import { decodePackets } from './protocols.ts'
 
+export interface DecodingTask {
+  readonly masked: readonly Packet[]
+  /** The date at which the run began, in seconds since 1970. */
+  readonly startS: number
+}
+
 export interface DecodedTraffic {
   readonly described: readonly { readonly packet: Omit<Packet, 'bytes'>; readonly text: string }[]
   readonly pcap: Uint8Array
@@ -14,10 +20,10 @@ const withBuffer = ({ bytes, ...rest }: Packet): Packet => ({
   bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length),
 })
 
-export default (masked: readonly Packet[]): DecodedTraffic => {
+export default ({ masked, startS }: DecodingTask): DecodedTraffic => {
   const { packets, described } = decodePackets(masked.map(withBuffer))
   return {
     described: described.map(({ packet: { bytes: _, ...packet }, text }) => ({ packet, text })),
-    pcap: formatPcap(packets),
+    pcap: formatPcap(packets, startS),
   }
 }

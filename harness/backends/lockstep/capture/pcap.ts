@@ -3,7 +3,6 @@
  * The supervisor sees only what the programs send, so the headers of IP, TCP and UDP are made up here, without checksums.
  */
 import { addressOf } from '../servers/jail.ts'
-import { RUN_START_DATE } from '../servers/log.ts'
 import type { Packet } from './packet.ts'
 
 const MAGIC_FOR_NANOSECONDS = 0xa1b23c4d
@@ -25,9 +24,14 @@ const formatFileHeader = (): Buffer => {
 }
 
 /** Returns the header of a record with that of IP. @param size of all that follows */
-const formatRecord = ({ at, from, to }: Packet, protocol: number, size: number): Buffer => {
+const formatRecord = (
+  { at, from, to }: Packet,
+  startS: number,
+  protocol: number,
+  size: number,
+): Buffer => {
   const record = Buffer.alloc(HEADER.record + HEADER.ip)
-  record.writeUInt32BE(RUN_START_DATE.getTime() / 1000 + Math.floor(at / 1e9))
+  record.writeUInt32BE(startS + Math.floor(at / 1e9))
   record.writeUInt32BE(at % 1e9, 4)
   for (const place of [8, 12]) record.writeUInt32BE(HEADER.ip + size, place)
   const ip = record.subarray(HEADER.record)
@@ -44,8 +48,8 @@ const formatPorts = ({ fromPort, toPort }: Packet, size: number): Buffer => {
   return header
 }
 
-/** Returns a file with the packets that have arrived. */
-export const formatPcap = (packets: readonly Packet[]): Buffer => {
+/** Returns a file with the packets that have arrived. @param startS the date of the time 0, in seconds since 1970 */
+export const formatPcap = (packets: readonly Packet[], startS = 0): Buffer => {
   /** The bytes that each side of each connection has sent. */
   const sent = new Map<string, number>()
   const formatSegment = (packet: Packet, bytes: Buffer): readonly Buffer[] => {
@@ -56,7 +60,7 @@ export const formatPcap = (packets: readonly Packet[]): Buffer => {
     tcp.writeUInt32BE(sent.get(other) ?? 0, 8)
     tcp.set([(HEADER.tcp / 4) << 4, TCP_FLAGS[bytes.length > 0 ? 'data' : 'reset'], 255, 255], 12)
     sent.set(own, (sent.get(own) ?? 0) + bytes.length)
-    return [formatRecord(packet, IP_PROTOCOL.tcp, tcp.length + bytes.length), tcp, bytes]
+    return [formatRecord(packet, startS, IP_PROTOCOL.tcp, tcp.length + bytes.length), tcp, bytes]
   }
   const format = (packet: Packet): readonly Buffer[] => {
     const { connection, bytes } = packet
@@ -66,7 +70,7 @@ export const formatPcap = (packets: readonly Packet[]): Buffer => {
       ).flat()
     const udp = formatPorts(packet, HEADER.udp)
     udp.writeUInt16BE(udp.length + bytes.length, 4)
-    return [formatRecord(packet, IP_PROTOCOL.udp, udp.length + bytes.length), udp, bytes]
+    return [formatRecord(packet, startS, IP_PROTOCOL.udp, udp.length + bytes.length), udp, bytes]
   }
   const arrived = packets.filter(({ loss }) => loss === '')
   return Buffer.concat([formatFileHeader(), ...arrived.flatMap(format)])

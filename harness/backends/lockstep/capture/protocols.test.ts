@@ -212,7 +212,7 @@ describe('a capture', () => {
       const listen = (event: string, hear: (packet: Packet, at: number) => void): void => {
         if (event === 'packet') for (const part of parts) hear(toPacket(part), 1e9)
       }
-      const capture = new Capture({ send: () => {}, listen } as never)
+      const capture = new Capture({ send: () => {}, listen, startDate: new Date(0) } as never)
       await capture.attach({ saveLogs: async () => {} } as never, ['a', 'b']).saveLogs(folder)
       const log = readFileSync(join(folder, MESSAGE_LOG), 'utf8')
       return { log, hasPcap: existsSync(join(folder, PCAP_FILE)) }

@@ -10,7 +10,12 @@ import type { ReportedClock } from '../../../plugin/capabilities/clocks.ts'
 import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
 import type { Processes } from '../../../plugin/capabilities/processes.ts'
 import { CLIENTS } from '../../../plugin/capabilities/traffic.ts'
-import { type ClusterRequest, findNode, type RunningCluster } from '../../cluster.ts'
+import {
+  type ClusterRequest,
+  type ExitSubscription,
+  findNode,
+  type RunningCluster,
+} from '../../cluster.ts'
 import { AssertionLog } from '../../shared/assertions/log.ts'
 import {
   addSdkFile,
@@ -19,6 +24,7 @@ import {
   loadSdkFile,
 } from '../../shared/assertions/sdk-records.ts'
 import { awaitReady } from '../../shared/ready.ts'
+import { Supervision } from '../../shared/supervision.ts'
 import type { Lockstep } from '../environment.ts'
 import { createSupervisedFaults, type SupervisedFaults } from '../faults.ts'
 import { findSignalNumber, NODE_MEMORY_GB } from '../supervisor.ts'
@@ -26,7 +32,6 @@ import { type ClientProgram, GuestClients } from './clients.ts'
 import { toClusterNode } from './guest.ts'
 import { createJail, type Jail, type JailPlan } from './jail.ts'
 import { Links } from './links.ts'
-import { RUN_START_DATE } from './log.ts'
 import { ServerNode } from './node.ts'
 import { SupervisedRequests } from './requests.ts'
 import { startInOrder } from './start-order.ts'
@@ -56,7 +61,8 @@ class ServerCluster {
   private readonly clients: GuestClients
   private readonly clientPath: string | undefined
   private readonly faults: SupervisedFaults
-  private readonly processes = this.describeProcesses()
+  private readonly supervision: Supervision
+  private readonly processes: Processes
   private readonly listeners = new Set<(line: PrintedLine) => void>()
   private observe: ((observation: Observation) => void) | undefined
   private hasStarted = false
@@ -77,15 +83,21 @@ class ServerCluster {
           onLine: (line) => {
             for (const listener of this.listeners) listener(line)
           },
-          onExit: (exit) => {
-            if (this.nodes.some(({ name }) => name === exit.node)) this.observe?.(exit)
-            else if (plan.spec.settings?.restarts && exit.exitCode !== 0)
-              this.restartSoon(exit.node)
-          },
+          onExit: (exit) => this.observe && this.supervision.handleExit(exit, this.observe),
         }),
     )
     this.nodes = this.all.slice(0, request.system.members(request.nodes).length)
     this.helpers = this.all.slice(this.nodes.length)
+    this.supervision = new Supervision(
+      lockstep.clock,
+      this.all.map((node) => ({
+        ...node.plan.spec.settings,
+        name: node.name,
+        isHelper: this.helpers.includes(node),
+        start: () => node.start(),
+      })),
+    )
+    this.processes = this.supervision.wrap(this.describeProcesses())
     lockstep.code.watch(
       this.nodes.map(({ name, jail }) => ({
         name,
@@ -166,37 +178,52 @@ class ServerCluster {
       exec: async (node, argv) => findNode(all, node).exec(argv),
       primaries: () => clients.rpc.call('primaries', undefined).catch(() => []),
       awaitReady: (deadlineMs, signal) => this.awaitReady(deadlineMs, signal),
-      watchNodes: (observe) => {
-        this.observe = observe
-        return { stop: () => (this.observe = undefined) }
-      },
+      watchNodes: (observe) => this.watchNodes(observe),
       readOutput: async (node) => findNode(all, node).readOutput(),
       saveLogs: async (folder) => {
         await mkdir(folder, { recursive: true })
         const logs = clients.log.count > 0 ? [...all, { name: CLIENTS, log: clients.log }] : all
-        for (const { name, log } of logs) await writeFile(locateLog(folder, name), log.format())
+        for (const { name, log } of logs)
+          await writeFile(locateLog(folder, name), log.format(supervisor.startDate))
       },
       down: async () => void (await supervisor.close()),
     }
   }
 
+  private watchNodes(observe: (observation: Observation) => void): ExitSubscription {
+    this.observe = observe
+    for (const { lastExit, plan } of this.all)
+      if (lastExit && plan.spec.settings?.restart) this.supervision.handleExit(lastExit, observe)
+    const stop = (): void => {
+      this.observe = undefined
+      this.supervision.stop()
+    }
+    return { stop }
+  }
+
   private async awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void> {
     const { nodes, helpers } = this
     const { clock } = this.lockstep
-    const { systemName } = this.request
+    const { systemName, progress } = this.request
     const isStart = !this.hasStarted
     this.hasStarted = true
-    if (isStart) await startInOrder(this.all, clock, signal)
+    if (isStart) await startInOrder(this.all, { clock, signal, progress })
     const ask = (either: AbortSignal) => this.clients.rpc.call('ready', undefined, either)
-    await awaitReady({ systemName, clock, nodes, helpers, isStart, deadlineMs, signal, ask })
+    await awaitReady({
+      systemName,
+      progress,
+      clock,
+      nodes,
+      helpers,
+      isStart,
+      deadlineMs,
+      signal,
+      ask,
+    })
     if (!isStart) return
     // A power failure must not lose the files that were written during the setup.
     this.faults.disks?.writeBack(nodes.map(({ name }) => name))
     this.faults.disks?.startRecording()
-  }
-
-  private restartSoon(helper: string): void {
-    this.lockstep.clock.after(milliseconds(100), () => void findNode(this.helpers, helper).start())
   }
 
   private describeProcesses(): Processes {
@@ -227,7 +254,7 @@ class ServerCluster {
   }
 
   private async askForTime(node: string): Promise<ReportedClock | undefined> {
-    const { clock } = this.lockstep
+    const { clock, supervisor } = this.lockstep
     const late = new AbortController()
     const cancel = clock.after(milliseconds(ASK_MS), () => late.abort())
     const beforeMs = clock.now() / 1e6
@@ -239,7 +266,7 @@ class ServerCluster {
     const halfMs = (clock.now() / 1e6 - beforeMs) / 2
     return (
       reported && {
-        offsetMs: reported.ms - RUN_START_DATE.getTime() - beforeMs - halfMs,
+        offsetMs: reported.ms - supervisor.startDate.getTime() - beforeMs - halfMs,
         withinMs: reported.withinMs + halfMs,
       }
     )

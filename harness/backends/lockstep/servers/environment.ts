@@ -16,12 +16,12 @@ import { COVERAGE_SCRIPT, COVERAGE_SCRIPT_PATH, withCoverageScript } from '../co
 import { type LockstepRun, lockstepEnvironment } from '../environment.ts'
 import { isInJobContainer } from '../in-engine/controller.ts'
 import { planProgramSandbox } from '../program-sandbox.ts'
+import { FIXED_START_DATE } from '../supervisor.ts'
 import { whySettingsUnsupported } from '../support.ts'
 import { type ClusterPlan, createServerCluster } from './cluster.ts'
 import { bundleSystem } from './guest-bundle.ts'
 import { ensureImageFiles } from './image-files.ts'
 import { addressOf, type JailPlan } from './jail.ts'
-import { RUN_START_DATE } from './log.ts'
 
 /** @throws EnvironmentError if the container engine does not answer */
 export const lockstepServerEnvironment = async (
@@ -68,7 +68,7 @@ export const lockstepServerEnvironment = async (
   }
   return {
     ...environment,
-    origin: RUN_START_DATE,
+    origin: run.startDate ?? FIXED_START_DATE,
     up: async (request) => {
       await (environment.clock as Scheduler).standStill(prepare(request))
       return environment.up(request)

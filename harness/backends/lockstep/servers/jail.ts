@@ -224,8 +224,16 @@ export const createJail = (
   const hostname = findHostname(plan, all)
   const node = all.indexOf(plan)
   const { uid, gid, home } = findUser(plan)
-  const hasInit = spec.settings?.init === true
-  supervisor.createJail(node, hostname, { image: image.folder, user: uid, group: gid, hasInit })
+  const { init, openInput, readOnly, portRedirects = [] } = spec.settings ?? {}
+  supervisor.createJail(node, hostname, {
+    image: image.folder,
+    user: uid,
+    group: gid,
+    hasInit: init === true,
+    hasOpenInput: openInput === true,
+    isReadOnly: readOnly === true,
+  })
+  for (const { from, to } of portRedirects) supervisor.send('redirect_port', { node, from, to })
   for (const name of listNames(plan)) supervisor.send('add_host_name', { node, name })
 
   const mounts = planMounts(plan, all)

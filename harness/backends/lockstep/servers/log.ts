@@ -2,9 +2,6 @@
 import { StringDecoder } from 'node:string_decoder'
 import type { Clock } from '../../../base/clock.ts'
 
-/** The wall-clock time at which every run begins, as in `supervisor/skew.c`. */
-export const RUN_START_DATE = new Date('2030-01-01T00:00:00Z')
-
 /** Older lines are dropped beyond this many characters, so that a node cannot fill schism's memory. */
 const MAX_SIZE = 2 ** 25
 
@@ -38,9 +35,9 @@ export class NodeLog {
   }
 
   /** Formats all lines as a container engine does. */
-  format(): string {
+  format(startDate: Date): string {
     const formatTime = (ns: number): string =>
-      new Date(RUN_START_DATE.getTime() + Math.floor(ns / 1e6))
+      new Date(startDate.getTime() + Math.floor(ns / 1e6))
         .toISOString()
         .replace('Z', `${String(ns % 1e6).padStart(6, '0')}Z`)
     return this.lines.map(({ ns, text }) => `${formatTime(ns)} ${text}\n`).join('')

@@ -33,9 +33,14 @@ export class ServerNode implements StartingNode {
   readonly address: string
   readonly restartPolicy: RestartPolicy | undefined
   readonly isOneShot: true | undefined
+  readonly mayFinish: true | undefined
   readonly log: NodeLog
+  /** Set while the node is down after an exit that schism has not asked for. */
+  lastExit: Exit | undefined
   /** Of the last process; undefined while one runs, and before the first. */
   exitCode: number | undefined
+  /** When the last process started, ns. */
+  startedAt = 0
   private tree: ProcessTree | undefined
   private readonly commands = new Set<ProcessTree>()
   private ended = Promise.resolve()
@@ -51,6 +56,7 @@ export class ServerNode implements StartingNode {
     this.address = plan.peer.address
     this.restartPolicy = chooseRestartPolicy(plan.spec)
     this.isOneShot = plan.spec.settings?.isOneShot
+    this.mayFinish = plan.spec.settings?.mayFinish
     this.log = new NodeLog(context.clock, (text) => context.onLine({ node: this.name, text }))
   }
 
@@ -60,9 +66,11 @@ export class ServerNode implements StartingNode {
     if (this.tree !== undefined) return
     const { supervisor, clock, giveUp } = this.context
     const begun = clock.now()
+    this.startedAt = begun
     this.context.onStart(this.jail)
     this.jail.boot()
     this.exitCode = undefined
+    this.lastExit = undefined
     this.firstLine = this.log.count
     this.ended = new Promise((resolve) => {
       this.tree = supervisor.startTree(this.jail.tree, {
@@ -198,13 +206,14 @@ export class ServerNode implements StartingNode {
     this.log.finishLines()
     for (const command of this.commands) command.signal('SIGKILL')
     if (wasAsked) return
-    this.context.onExit({
+    this.lastExit = {
       kind: 'exit',
       node: this.name,
       exitCode,
       ...omitUndefined({ signal: signal ?? undefined, isSupervised: this.plan.spec.isSupervised }),
       ...quoteLoggedError(this.readOutput()),
       upMs: Math.round(upNs / 1e6),
-    })
+    }
+    this.context.onExit(this.lastExit)
   }
 }

@@ -5,20 +5,20 @@ import { succeeds } from '../../../base/promises.ts'
 import type { StartsAfter } from '../../../plugin/container.ts'
 import { findNode } from '../../cluster.ts'
 import { quoteLogs } from '../../shared/ready.ts'
-import { Restarts } from '../../shared/restarts.ts'
+import { chooseDependencyTimeoutMs, Restarts } from '../../shared/restarts.ts'
 import type { ServerNode } from './node.ts'
 
-const DEPENDENCY_TIMEOUT_S = 60
 const POLL_MS = 200
+/** A start says what it waits for after this time. */
+const SLOW_S = 5
 
 /** @throws NotReady if a dependency ends or takes too long */
 export const startInOrder = async (
   nodes: readonly ServerNode[],
-  clock: Clock,
-  signal: AbortSignal,
+  context: Omit<Waiting, 'nodes' | 'restarts'>,
 ): Promise<void> => {
   const starts = new Map<ServerNode, Promise<void>>()
-  const waiting = { nodes, clock, signal, restarts: new Restarts(clock) }
+  const waiting = { ...context, nodes, restarts: new Restarts(context.clock) }
   const start = async (node: ServerNode): Promise<void> => {
     for (const { name, until } of node.plan.spec.settings?.after ?? []) {
       await startOnce(findNode(nodes, name))
@@ -38,23 +38,35 @@ interface Waiting {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly restarts: Restarts
+  readonly progress: (line: string) => void
 }
 
 const awaitState = async (
   node: ServerNode,
   until: StartsAfter['until'],
-  { nodes, clock, signal, restarts }: Waiting,
+  { nodes, clock, signal, restarts, progress }: Waiting,
 ): Promise<void> => {
-  const deadline = clock.now() + seconds(DEPENDENCY_TIMEOUT_S)
+  const begun = clock.now()
+  const timeoutMs = chooseDependencyTimeoutMs(until, node.plan.spec)
+  const intervalNs = milliseconds(node.plan.spec.settings?.healthIntervalMs ?? 0)
+  let checkAt = node.startedAt + intervalNs
+  let hasTold = false
   while (until !== 'started' && !(until === 'completed' && node.exitCode === 0)) {
     signal.throwIfAborted()
     const hasEnded = node.exitCode !== undefined && !restarts.willRestart(node, node.exitCode)
-    if (hasEnded || clock.now() > deadline) {
-      const late = `is not ${until} after ${DEPENDENCY_TIMEOUT_S} s`
+    if (hasEnded || clock.now() - begun > milliseconds(timeoutMs)) {
+      const late = `is not ${until} after ${timeoutMs / 1000} s`
       const reason = `${node.name} ${node.exitCode === undefined ? late : `ended with ${node.exitCode}`}`
       throw new NotReady(reason, reason, await quoteLogs([node]))
     }
-    if (until === 'healthy' && (await succeeds(node.exec(findHealthCommand(node))))) return
+    if (until === 'healthy' && clock.now() >= checkAt) {
+      if (await succeeds(node.exec(findHealthCommand(node)))) return
+      checkAt = clock.now() + intervalNs
+    }
+    if (!hasTold && clock.now() - begun > seconds(SLOW_S)) {
+      hasTold = true
+      progress(`waiting: ${node.name} is not ${until} yet`)
+    }
     await sleep(clock, milliseconds(POLL_MS), signal)
     await restarts.restartExited(nodes)
   }

@@ -63,9 +63,17 @@ SERVE(set_strobe) { set_clock_strobe(in.node, in.offset, in.period); }
 ANSWER(read_clock) { out->offset = measure_clock_offset(in.node); }
 
 SERVE(create_jail) {
-  create_jail(in.node,
-              (JailSettings){in.hostname, in.image, in.user, in.group, in.has_init, in.memory});
+  create_jail(in.node, (JailSettings){in.hostname, in.image, in.user, in.group, in.has_init,
+                                      in.memory, in.has_open_input, in.is_read_only});
 }
+
+SERVE(redirect_port) {
+  PortRedirect *redirect = resize(NULL, sizeof *redirect);
+  *redirect = (PortRedirect){in.node->jail->redirects, in.from, in.to};
+  in.node->jail->redirects = redirect;
+}
+
+SERVE(set_start_date) { wall_at_start = in.seconds * SECOND; }
 
 SERVE(mount) { mount_into_jail(in.node, in.source, in.target); }
 

@@ -55,6 +55,10 @@ static void create_namespaces(const Jail *jail) {
   if (chdir(jail->root) || syscall(SYS_pivot_root, ".", ".") || umount2(".", MNT_DETACH) ||
       fchdir(proc))
     fail("cannot change the root of a node");
+  /* This changes only the node's own view of its root, and none of the mounts below it. */
+  int read_only = MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID | MS_NODEV;
+  if (jail->settings.is_read_only && mount(NULL, "/", NULL, read_only, NULL))
+    fail("cannot make the root of a node read-only");
   become_root(".");
   write_text("../sys/user/max_user_namespaces", "0");
   if (chdir("/")) fail("cannot enter the root of a node");
@@ -73,8 +77,9 @@ static void drop_capabilities(void) {
 void enter_jail(const Node *node) {
   const Jail *jail = node->jail;
   int others = CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS;
-  /* As in a container, a server's input is empty. */
-  if (*jail->settings.image && dup2(open(SANDBOX "/dev/null", O_RDONLY | O_CLOEXEC), 0) < 0)
+  /* As in a container, a server's input is empty, unless it is to stay open. */
+  bool keeps_input = !*jail->settings.image || (jail->settings.has_open_input && !jail->first);
+  if (!keeps_input && dup2(open(SANDBOX "/dev/null", O_RDONLY | O_CLOEXEC), 0) < 0)
     fail("cannot open /dev/null");
   if (!jail->first) create_namespaces(jail);
   /* Until `execve`, this process is a copy of the supervisor, which the node must not read. */

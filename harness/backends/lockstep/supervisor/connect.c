@@ -135,6 +135,12 @@ void renew_handshakes(ino_t (*renew_socket)(ino_t inode)) {
   FOR_EACH(Handshake, handshake, handshakes) handshake->inode = renew_socket(handshake->inode);
 }
 
+static int follow_redirect(const Node *server, int port) {
+  FOR_EACH(PortRedirect, redirect, server->jail->redirects)
+    if (redirect->from == port) return redirect->to;
+  return port;
+}
+
 static void begin_handshake(const Thread *thread, int socket, const Node *server, int port) {
   Handshake **last = &handshakes;
   while (*last) last = &(*last)->next;
@@ -144,7 +150,7 @@ static void begin_handshake(const Thread *thread, int socket, const Node *server
                        .inode = read_inode(socket),
                        .client = thread->process->tree->node,
                        .server = server,
-                       .port = port};
+                       .port = follow_redirect(server, port)};
   send_syn(*last);
 }
 

@@ -9,7 +9,14 @@ typedef struct {
   gid_t group;
   bool has_init; /* whether signals end process 1 as they end any other process */
   long memory;   /* the limit in bytes */
+  bool has_open_input, is_read_only;
 } JailSettings;
+
+/* Connections from other nodes to the port `from` arrive at the port `to`. */
+typedef struct PortRedirect {
+  struct PortRedirect *next;
+  int from, to;
+} PortRedirect;
 
 typedef struct Jail {
   JailSettings settings;
@@ -17,6 +24,7 @@ typedef struct Jail {
   Process *first; /* process 1, or NULL while the node is down */
   int network;    /* its namespace */
   int relay_listener, raw_socket;
+  PortRedirect *redirects;
 } Jail;
 
 /* jails.c */

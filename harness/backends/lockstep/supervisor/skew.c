@@ -5,15 +5,16 @@
 #include "supervisor.h"
 
 /*
- * 2030-01-01T00:00:00Z. It is in the future, so that the files of the host look older than the run.
+ * 2030-01-01T00:00:00Z, unless schism sets another date. It should be in the future, so that the
+ * files of the host look older than the run.
  */
-#define WALL_AT_START (1893456000 * SECOND)
+long wall_at_start = 1893456000 * SECOND;
 
 /* Makes the shared page show this node's clock. A strobe flips only between turns. */
 void select_node_clock(const Node *node) {
   const Skew *skew = &node->skew;
   bool is_lit = skew->strobe_period > 0 && now() / skew->strobe_period % 2 == 0;
-  clock_page->wall_base = WALL_AT_START + skew->offset + (is_lit ? skew->strobe_offset : 0);
+  clock_page->wall_base = wall_at_start + skew->offset + (is_lit ? skew->strobe_offset : 0);
   clock_page->drift_rate = skew->drift_rate;
   clock_page->drift_start = skew->drift_start;
 }
@@ -44,5 +45,5 @@ void set_clock_strobe(Node *node, long offset, long period) {
 /* Returns how far the node's wall clock is ahead, by the code with which its processes read it. */
 long measure_clock_offset(const Node *node) {
   select_node_clock(node);
-  return clock_base(clock_page, CLOCK_REALTIME) - WALL_AT_START;
+  return clock_base(clock_page, CLOCK_REALTIME) - wall_at_start;
 }

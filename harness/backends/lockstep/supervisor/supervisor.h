@@ -290,6 +290,7 @@ Handler handle_sigaction;
 bool emulate_counter(Thread *thread);
 
 /* skew.c */
+extern long wall_at_start;
 void select_node_clock(const Node *node);
 void set_clock_offset(Node *node, long offset);
 void set_clock_drift(Node *node, long rate);
