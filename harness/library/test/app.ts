@@ -1,10 +1,11 @@
 /** The `app` that a test's functions get: it finds services by name, and decides which HTTP answers are refusals. */
+import type { CookieJar } from 'tough-cookie'
 import { BrokenClient, codedMessageOf, DefiniteError, Refused } from '../../base/errors.ts'
 import { formatDidYouMean } from '../../base/suggestion.ts'
 import type { Endpoint } from '../../plugin/members.ts'
 import type { Target } from '../../plugin/protocol.ts'
 import type { Random } from '../../plugin/random.ts'
-import { createRouter } from './router.ts'
+import { createRouter, type Route } from './router.ts'
 import type { App, RequestHeaders } from './types.ts'
 
 export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
@@ -13,6 +14,8 @@ export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
   readonly clientNumber: number
   readonly random: Random
   readonly headers: RequestHeaders
+  /** Absent unless the test keeps cookies. */
+  readonly jar?: CookieJar | undefined
   /** Called when the test asks for an address, which only a driver needs. */
   onAddress(): void
 }
@@ -158,14 +161,14 @@ export class AppCall {
     for (const [name, value] of Object.entries(this.context.headers))
       if (!headers.has(name)) headers.set(name, String(value))
     const host = headers.get('host') ?? parsed.host
-    const dispatcher = createRouter((origin) =>
+    const findRoute = (origin: URL): Route =>
       origin.origin === parsed.origin || origin.host === host
         ? { endpoint, host }
         : {
             endpoint: this.findEndpoint(origin.hostname, Number(origin.port) || undefined),
             host: origin.host,
-          },
-    )
+          }
+    const dispatcher = createRouter(findRoute, this.context.jar)
     const response = await fetch(parsed, { ...init, headers, signal, dispatcher })
     this.methods.set(response, method)
     this.mayHaveFailed ||= response.status >= 500 || INDEFINITE_STATUS.includes(response.status)

@@ -18,6 +18,11 @@ const server = createServer(async (request, response) => {
       '[1234567890123456789, "1234567890123456789", 0.12345678901234567, 12]',
     )
   const { method, headers } = request
+  if (request.url!.startsWith('/login/')) {
+    const cookie = `${request.url!.slice(7)}=1; Path=/`
+    return void response.writeHead(303, { location: '/cookies', 'set-cookie': cookie }).end()
+  }
+  if (request.url === '/cookies') return void response.end(headers.cookie ?? 'none')
   if (request.url!.startsWith('/to/'))
     return void response.writeHead(307, { location: request.url!.slice(4) }).end()
   if (request.url === '/echo') {
@@ -205,6 +210,26 @@ test('the headers of the test go with every request, unless it has its own', asy
     { key: 'abc' },
     { key: 'own' },
   ])
+})
+
+test('each client keeps its own cookies for each host, and begins with those of the setup', async () => {
+  const { protocol } = defineTest({
+    compose: 'c.yaml',
+    cookies: true,
+    setup: (app) => app.get('/login/admin'),
+    actions: { get: { run: (app, url) => app.get(url as string) } },
+  })
+  const { signal } = new AbortController()
+  const setup = await protocol.setUp!({ contexts: [target], seed: 1 } as never, signal)
+  const getEach = async (...urls: readonly string[]) => {
+    const client = await protocol.clients.action!({ ...target, setup: setup!.state! })
+    const answers = []
+    for (const value of urls) answers.push(await client.invoke({ f: 'get', value }, signal))
+    return answers
+  }
+  expect(await getEach('/login/ann', 'http://alias/cookies')).toEqual(['admin=1; ann=1', 'none'])
+  expect(await getEach('/cookies')).toEqual(['admin=1'])
+  expect(await call((app) => app.get('/login/ann'))).toBe('none')
 })
 
 test('a 64-bit ID keeps its digits', async () => {

@@ -118,7 +118,7 @@ export const describeAssertion = (error: unknown): string => {
 }
 
 /** What all clients of a run share. */
-type RunState = { readonly seed: number; readonly setup: Json }
+type RunState = { readonly seed: number; readonly setup: Json; readonly cookies?: string }
 
 class TestClients {
   private opened = 0
@@ -141,7 +141,8 @@ class TestClients {
   async setUp(target: Target, seed: number, signal: AbortSignal): Promise<RunState> {
     this.opened = 0
     const either = AbortSignal.any([signal, AbortSignal.timeout(SETUP_MS)])
-    const context = this.describeHook(target, either, seed)
+    const jar = await this.openJar()
+    const context = { ...this.describeHook(target, either, seed), jar }
     const result = await perform('setup', context, (app) => this.test.setup?.(app)).catch(
       (error: unknown) => {
         throw error instanceof DefiniteError && 'value' in error
@@ -149,11 +150,15 @@ class TestClients {
           : error
       },
     )
-    return { seed, setup: requireJson('setup', result) }
+    return {
+      seed,
+      setup: requireJson('setup', result),
+      ...(jar && { cookies: JSON.stringify(jar) }),
+    }
   }
 
   async open(target: Target): Promise<Client> {
-    const { seed, setup } = target.setup as RunState
+    const { seed, setup, cookies } = target.setup as RunState
     const clientNumber = this.opened++
     const stream = random(seed).fork(`client ${clientNumber}`)
     const signal = AbortSignal.timeout(target.timeoutMs ?? READY_MS)
@@ -161,6 +166,7 @@ class TestClients {
     const headers = typeof given === 'function' ? given(setup) : given
     const shared = {
       headers,
+      jar: await this.openJar(cookies),
       target,
       clientNumber,
       random: stream,
@@ -235,6 +241,13 @@ class TestClients {
       })
     }
     return Object.keys(verdicts).length > 0 ? { $answer: answer, verdicts } : answer
+  }
+
+  /** @param saved the cookies that the jar begins with */
+  private async openJar(saved?: string) {
+    if (this.test.cookies !== true) return undefined
+    const { CookieJar } = await import('tough-cookie')
+    return saved === undefined ? new CookieJar() : CookieJar.deserializeSync(saved)
   }
 
   private describeHook(target: Target, signal: AbortSignal, seed: number): CallContext {

@@ -27,7 +27,7 @@ const PARAMETERS = {
   operationTimeout: 'operationTimeoutMs',
 } as const
 const FIELDS = [
-  ...['compose', 'name', 'actions', 'invariants', 'headers', 'settle'],
+  ...['compose', 'name', 'actions', 'invariants', 'headers', 'cookies', 'settle'],
   ...LISTS,
   ...HOOKS,
   ...Object.keys(PARAMETERS),

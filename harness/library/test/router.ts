@@ -1,4 +1,5 @@
 /** Lets `fetch` keep a URL as it was written, while its connection goes to a container. */
+import type { CookieJar } from 'tough-cookie'
 import type { Dispatcher } from 'undici'
 import type { Endpoint } from '../../plugin/members.ts'
 
@@ -11,19 +12,37 @@ export interface Route {
 /** Node's own undici keeps its connections here. The package would be a second copy, and takes long to load on virtual time. */
 const GLOBAL_DISPATCHER = Symbol.for('undici.globalDispatcher.1')
 
+/** Calls `keep` with each `Set-Cookie` header of the answer that a handler gets. */
+const onCookies = (handler: Dispatcher.DispatchHandler, keep: (text: string) => unknown): void => {
+  const { onHeaders } = handler
+  handler.onHeaders = function (status, raw, ...rest) {
+    for (let at = 0; at < raw.length; at += 2)
+      if (/^set-cookie$/i.test(`${raw[at]}`)) keep(`${raw[at + 1]}`)
+    return onHeaders!.call(this, status, raw, ...rest)
+  }
+}
+
 /**
  * Returns a `dispatcher` for `fetch`.
  * @param findRoute is asked for the request and for each redirect. If it throws, the request fails
+ * @param jar gives the cookies of each request, and gets those of each answer, also of a redirect
  */
 export const createRouter = (
   findRoute: (origin: URL) => Route,
+  jar?: CookieJar,
 ): NonNullable<RequestInit['dispatcher']> => {
   const dispatch: Dispatcher['dispatch'] = (options, handler) => {
     const origin = new URL(options.origin!)
     const { endpoint, host } = findRoute(new URL(origin))
     origin.hostname = endpoint.host
     origin.port = String(endpoint.port)
-    const headers = { ...(options.headers as Record<string, string>), host }
+    const headers: Record<string, string> = { ...(options.headers as Record<string, string>), host }
+    if (jar !== undefined) {
+      const url = `${origin.protocol}//${host}${options.path}`
+      const cookie = [headers.cookie, jar.getCookieStringSync(url)].filter(Boolean).join('; ')
+      if (cookie !== '') headers.cookie = cookie
+      onCookies(handler, (text) => jar.setCookieSync(text, url, { ignoreError: true }))
+    }
     const shared: Dispatcher = Object(globalThis)[GLOBAL_DISPATCHER]
     return shared.dispatch({ ...options, origin: origin.origin, headers }, handler)
   }

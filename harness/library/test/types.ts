@@ -143,6 +143,8 @@ export interface TestDefinition<
   setup?(app: App): Setup | Promise<Setup>
   /** Headers for every request through `app`. A function gets the result of `setup`, and does not apply to `setup` itself. */
   readonly headers?: RequestHeaders | ((setup: Setup) => RequestHeaders)
+  /** Set if each client should keep cookies, as a browser does. It begins with those that `setup` has got, also after an error. */
+  readonly cookies?: boolean
   /**
    * Opens a driver's connection or a session for one client. After an error, schism calls the result's `close`, `end`,
    * `disconnect` or `destroy`, and connects again.
