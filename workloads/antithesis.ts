@@ -153,6 +153,8 @@ export default defineWorkload({
       ),
       guard: (client) => guardClient(client, progress),
       endsWithFinalCalls: true,
+      // schism does not know what the commands send.
+      listSentTexts: () => [],
       checkers: { antithesis: templateChecker, stats: createStatsChecker({ needs: [] }) },
     }
   },

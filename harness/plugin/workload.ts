@@ -41,6 +41,8 @@ export interface Plan<C extends Call = Call> {
    * @param timeoutMs how long the system has to recover; 0 in a run without faults
    */
   probe?(timeoutMs: number): Generator<C>
+  /** For a user's application: the texts that its clients have sent. A report shows only these of traffic that it cannot mask. */
+  listSentTexts?(): readonly string[]
   /** Returns what the history should record when all calls have ended. */
   conclude?(): readonly Observation[]
   /** The checkers, keyed by their names in the verdict. */

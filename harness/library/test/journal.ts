@@ -16,6 +16,9 @@ interface MadeCall {
   readonly id: number | undefined
 }
 
+const listTexts = (value: unknown): readonly string[] =>
+  typeof value === 'object' ? Object.values(value ?? {}).flatMap(listTexts) : [String(value)]
+
 export class Journal {
   readonly inputs = new Inputs()
   /** The calls of actions that have ended. */
@@ -62,6 +65,15 @@ export class Journal {
       return $answer
     }
     return { ...client, invoke }
+  }
+
+  /** The texts and numbers in the inputs of the actions, without secrets. */
+  listSentTexts(): readonly string[] {
+    const masker = new ValueMasker()
+    return this.actions.flatMap(({ invoke, completion }) => {
+      const [input] = masker.mask([invoke.value, completion!.value])
+      return listTexts(input)
+    })
   }
 
   /** Returns what the checks say where they see more than the history shows. */

@@ -121,6 +121,7 @@ export const planTest = (
       probe = new ActionProbe(actions, journal, random.fork('probe'), timeoutMs)
       return probe
     },
+    listSentTexts: () => journal.listSentTexts(),
     conclude: () => [...(probe?.result ? [probe.result] : []), ...journal.conclude()],
     checkers: {
       ...Object.fromEntries(invariants),

@@ -12,7 +12,7 @@ import { formatMessageLine } from '../../shared/message-log.ts'
 import type { EventFields } from '../protocol.ts'
 import type { Supervisor } from '../supervisor.ts'
 import type { DecodedTraffic, DecodingTask } from './decode-worker.ts'
-import { maskBytes, maskPackets } from './masking.ts'
+import { createTextFilter, maskBytes, maskPackets } from './masking.ts'
 import type { Packet } from './packet.ts'
 import { toPrintableText } from './readable.ts'
 
@@ -28,10 +28,13 @@ const DECODE_BYTES = { least: 2 ** 27, perCapturedByte: 30 }
 /** Enough for a full capture on a busy host. */
 const DECODE_MS = 120_000
 
-const describeDiskCall = ({ action, file, detail, bytes }: DiskCall): string => {
+const describeDiskCall = (
+  { action, file, detail, bytes }: DiskCall,
+  filter = (all: Buffer) => all,
+): string => {
   const name = file || (action === 'sync' ? 'all files' : 'the data folder')
   if (action !== 'write') return `${action} ${name}${detail && ` to ${detail}`}`
-  const whole = toPrintableText(maskBytes(bytes), '')
+  const whole = toPrintableText(filter(maskBytes(bytes)), '')
   // The last word of a write that was cut off may be the start of a secret.
   const isCut = bytes.length < Number.parseInt(detail, 10)
   const content = isCut ? `${whole.replace(/[^\s"',]*$/, '')}…` : whole
@@ -43,6 +46,7 @@ export class Capture {
   private readonly diskCalls: DiskCall[] = []
   private bytes = 0
   private fullAt: number | undefined
+  private visible: readonly string[] | undefined
 
   constructor(private readonly supervisor: Pick<Supervisor, 'send' | 'listen' | 'startDate'>) {
     supervisor.send('capture_packets', {})
@@ -59,6 +63,9 @@ export class Capture {
   attach(cluster: RunningCluster, names: readonly string[]): RunningCluster {
     return {
       ...cluster,
+      restrictCapture: (visible) => {
+        this.visible = visible
+      },
       saveLogs: async (folder) => {
         await cluster.saveLogs(folder)
         await this.save(folder, names)
@@ -79,11 +86,12 @@ export class Capture {
     const path = join(folder, MESSAGE_LOG)
     // schism routes the messages of a Maelstrom program itself, and has already logged them.
     const routed = existsSync(path) ? (await readFile(path, 'utf8')).split(/(?<=\n)/) : []
+    const filter = this.visible && createTextFilter(this.visible)
     const lines = [
       ...routed,
       ...described.map(({ packet, text }) => formatPacket(packet, text, names)),
       ...this.diskCalls.map((call) =>
-        formatMessageLine(call.at, `${names[call.node]} : disk ${describeDiskCall(call)}`),
+        formatMessageLine(call.at, `${names[call.node]} : disk ${describeDiskCall(call, filter)}`),
       ),
       ...(failure === undefined ? [] : [formatMessageLine(0, `schism : note ${failure}`)]),
       ...(this.fullAt === undefined
@@ -106,7 +114,10 @@ export class Capture {
     const signal = AbortSignal.timeout(DECODE_MS)
     const startS = this.supervisor.startDate.getTime() / 1000
     try {
-      return await pool.run({ masked: maskPackets(this.packets), startS }, { signal })
+      return await pool.run(
+        { masked: maskPackets(this.packets), startS, visible: this.visible },
+        { signal },
+      )
     } catch (error) {
       const isOutOfMemory = Object(error).code === 'ERR_WORKER_OUT_OF_MEMORY'
       if (!isOutOfMemory && !signal.aborted) throw error

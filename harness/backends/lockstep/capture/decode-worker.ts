@@ -7,6 +7,8 @@ export interface DecodingTask {
   readonly masked: readonly Packet[]
   /** The date at which the run began, in seconds since 1970. */
   readonly startS: number
+  /** As for `decodePackets`. */
+  readonly visible: readonly string[] | undefined
 }
 
 export interface DecodedTraffic {
@@ -20,8 +22,8 @@ const withBuffer = ({ bytes, ...rest }: Packet): Packet => ({
   bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length),
 })
 
-export default ({ masked, startS }: DecodingTask): DecodedTraffic => {
-  const { packets, described } = decodePackets(masked.map(withBuffer))
+export default ({ masked, startS, visible }: DecodingTask): DecodedTraffic => {
+  const { packets, described } = decodePackets(masked.map(withBuffer), visible)
   return {
     described: described.map(({ packet: { bytes: _, ...packet }, text }) => ({ packet, text })),
     pcap: formatPcap(packets, startS),

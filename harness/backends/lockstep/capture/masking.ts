@@ -53,6 +53,26 @@ const createMasker = (secrets: readonly string[]): ((bytes: Buffer) => Buffer) =
   }
 }
 
+/** A shorter text occurs by chance. */
+const MIN_VISIBLE = 3
+
+/** Returns a function that copies bytes, and sets all to zero that are not part of one of these texts. */
+export const createTextFilter = (visible: readonly string[]): ((bytes: Buffer) => Buffer) => {
+  const texts = new Set(visible.map((text) => Buffer.from(text).toString('latin1')))
+  const lengthsByStart = new Map<string, Set<number>>()
+  for (const text of [...texts].filter(({ length }) => length >= MIN_VISIBLE)) {
+    const start = text.slice(0, MIN_VISIBLE)
+    lengthsByStart.set(start, (lengthsByStart.get(start) ?? new Set<number>()).add(text.length))
+  }
+  return (bytes) => {
+    const [all, kept] = [bytes.toString('latin1'), Buffer.alloc(bytes.length)]
+    for (let at = 0; at < all.length; at++)
+      for (const length of lengthsByStart.get(all.slice(at, at + MIN_VISIBLE)) ?? [])
+        if (texts.has(all.slice(at, at + length))) bytes.copy(kept, at, at, at + length)
+    return kept
+  }
+}
+
 /**
  * Masks each direction of a connection as a whole, because a secret may lie across two packets.
  * @param secrets the values to mask, in latin1; without them, it looks in the usual places

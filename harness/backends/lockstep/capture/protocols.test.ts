@@ -311,3 +311,11 @@ test('the pcap file has each stream without gaps, also if a packet is too long f
     ['10.0.0.2', 80, 0, 65_536, 2],
   ])
 })
+
+test("of an application's unknown protocol, the text and the file for Wireshark keep only the values of its calls", () => {
+  const sent = toPacket(['>', '\x02password\x00marker\x00\x02id\x00event-12\x00'])
+  const { packets, described } = decodePackets([sent], ['event-1', 'event-12', 'event-3'])
+  expect(described.map(({ text }) => text)).toEqual(['event-12'])
+  expect(formatPcap(packets).toString()).toContain('event-12')
+  expect(formatPcap(packets).toString()).not.toContain('marker')
+})

@@ -1,7 +1,7 @@
 /** Turns the packets of a run into text. The first bytes of a connection show its protocol. */
 
 import { http } from './http.ts'
-import { maskPackets } from './masking.ts'
+import { createTextFilter, maskPackets } from './masking.ts'
 import type { Packet, Protocol } from './packet.ts'
 import { postgres } from './postgres.ts'
 import { toPrintableText } from './readable.ts'
@@ -15,12 +15,13 @@ const PROTOCOLS: readonly Protocol[] = [http, postgres, redis]
 const isTls = (bytes: Buffer): boolean =>
   bytes[0]! >= 20 && bytes[0]! <= 23 && bytes[1] === 3 && bytes[2]! <= 4
 
-const describeUnknown = (bytes: Buffer): string =>
-  isTls(bytes) ? `${bytes.length} encrypted bytes` : toPrintableText(bytes)
+/** Returns the text of a packet whose protocol schism does not know. */
+type DescribeUnknown = (packet: Packet) => string
 
 const openConnection = (
   first: Packet,
   hide: (secret: Buffer) => void,
+  describeUnknown: DescribeUnknown,
 ): ((packet: Packet) => string) => {
   const said: string[] = []
   const protocol = PROTOCOLS.find((one) => first.isFromOpener && one.matches(first.bytes))
@@ -29,8 +30,9 @@ const openConnection = (
     if (room > 0) said.push(text.slice(0, room))
     room -= text.length + 1
   }, hide)
-  return ({ bytes, isFromOpener }) => {
-    if (readers === undefined) return describeUnknown(bytes)
+  return (packet) => {
+    const { bytes, isFromOpener } = packet
+    if (readers === undefined) return describeUnknown(packet)
     room = MAX_TEXT.packet
     try {
       readers[isFromOpener ? 'request' : 'answer'](bytes)
@@ -38,7 +40,7 @@ const openConnection = (
     } catch {
       // The connection has switched to another protocol, such as TLS.
       readers = undefined
-      return [...said, describeUnknown(bytes)].join(' ')
+      return [...said, describeUnknown(packet)].join(' ')
     }
   }
 }
@@ -49,19 +51,23 @@ const openConnection = (
  */
 const describePackets = (
   packets: readonly Packet[],
-  hide: (secret: Buffer) => void = () => {},
+  hide: (secret: Buffer) => void,
+  describeUnknown: DescribeUnknown,
 ): readonly { readonly packet: Packet; readonly text: string }[] => {
   const connections = new Map<number, (packet: Packet) => string>()
   const describe = (packet: Packet): string => {
     const { connection, bytes } = packet
-    if (connection === 0) return `UDP ${toPrintableText(bytes)}`
+    if (connection === 0) return `UDP ${describeUnknown(packet)}`
     if (bytes.length === 0) return 'resets the connection'
-    if (!connections.has(connection)) connections.set(connection, openConnection(packet, hide))
+    if (!connections.has(connection))
+      connections.set(connection, openConnection(packet, hide, describeUnknown))
     return connections.get(connection)!(packet)
   }
   let room = MAX_TEXT.all
   return packets.flatMap((packet) => {
-    const text = room > 0 ? describe(packet) : ''
+    // A packet is read even if there is no room for its text, because that finds its secrets.
+    const full = describe(packet)
+    const text = room > 0 ? full : ''
     room -= text.length
     return text === '' ? [] : { packet, text }
   })
@@ -70,11 +76,24 @@ const describePackets = (
 /**
  * Describes packets that `maskPackets` has masked. If a protocol shows a further secret, a second pass also masks it wherever else
  * it travels.
+ * @param visible if given, a packet of an unknown protocol keeps only these texts, because schism cannot find the secrets in it
  */
-export const decodePackets = (packets: readonly Packet[]) => {
+export const decodePackets = (packets: readonly Packet[], visible?: readonly string[]) => {
+  const keepVisible = visible && createTextFilter(visible)
+  const filtered = new Map<Packet, Packet>()
+  const describeUnknown: DescribeUnknown = (packet) => {
+    if (isTls(packet.bytes)) return `${packet.bytes.length} encrypted bytes`
+    const bytes = keepVisible?.(packet.bytes) ?? packet.bytes
+    filtered.set(packet, { ...packet, bytes })
+    return toPrintableText(bytes)
+  }
   const secrets = new Set<string>()
-  const described = describePackets(packets, (secret) => secrets.add(secret.toString('latin1')))
-  if (secrets.size === 0) return { packets, described }
-  const masked = maskPackets(packets, [...secrets])
-  return { packets: masked, described: describePackets(masked) }
+  const first = describePackets(
+    packets,
+    (secret) => secrets.add(secret.toString('latin1')),
+    describeUnknown,
+  )
+  const masked = secrets.size === 0 ? packets : maskPackets(packets, [...secrets])
+  const described = secrets.size === 0 ? first : describePackets(masked, () => {}, describeUnknown)
+  return { packets: masked.map((packet) => filtered.get(packet) ?? packet), described }
 }
