@@ -70,11 +70,14 @@ const initTest = (
   composeFiles: readonly string[],
   { json, quiet }: Arguments<typeof options>,
 ): readonly Conclusion[] => {
-  const { file, applications, databases } = scaffoldTest(process.cwd(), composeFiles)
+  const { file, applications, databases, jobs } = scaffoldTest(process.cwd(), composeFiles)
   const next = ['npx schism test']
   const advice = [
     `  applications, which take faults: ${applications.join(', ')}`,
     `  databases, whose links take faults: ${databases.join(', ') || 'none'}`,
+    ...(jobs.length > 0
+      ? [`  jobs, which must end before the clients begin: ${jobs.join(', ')}`]
+      : []),
     '',
     'Try it:',
     ...next.map((line) => `  ${line}`),

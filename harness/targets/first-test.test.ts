@@ -120,3 +120,37 @@ test.each([
     stderr: expect.stringMatching(message),
   })
 })
+
+test('init writes the service that the project builds as the front, and its jobs, where the user can change them', async () => {
+  const { cwd, schism } = createProject({
+    Dockerfile: 'FROM own',
+    'compose.yaml': `services:
+  mail: { image: mailpit, ports: ['8025:8025'] }
+  api: { build: ., ports: ['3000:3000'], depends_on: [mail] }
+  create-bucket: { image: mc }
+  spare: { image: shop, deploy: { replicas: 0 } }`,
+  })
+  await schism('init')
+  const file = join(cwd, 'app.schism.js')
+  const text = readFileSync(file, 'utf8')
+  expect(text).toMatch(
+    /services: \['mail', 'api'\].*clientServices: \['api'\].*jobs: \['create-bucket'\]/s,
+  )
+  const changed = join(cwd, 'changed.schism.js')
+  writeFileSync(changed, text.replace("clientServices: ['api']", "clientServices: ['mail']"))
+  const all = ['api', 'create-bucket', 'mail']
+  expect(await describeMembers(changed)).toEqual({
+    tested: ['api', 'mail'],
+    serving: ['mail'],
+    all,
+  })
+})
+
+test('a Helm chart gets the command that renders it', async () => {
+  const { schism } = createProject({ 'Chart.yaml': 'name: shop' })
+  for (const words of [['init'], ['test', '--compose', '.', '--client', 'http']])
+    expect(await schism(...words)).toMatchObject({
+      exitCode: 254,
+      stderr: expect.stringContaining('helm template app . > manifests.yaml'),
+    })
+})

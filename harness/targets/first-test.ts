@@ -1,10 +1,11 @@
 /** Writes the first test of a project with a compose file, for `schism init`. It runs as it is, and says what to fill in. */
 import { existsSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { UsageError } from '../base/errors.ts'
 import { ComposeProject } from './compose/read.ts'
 import { findEntryService, guessJobs, listByRole } from './compose/roles.ts'
 import { listTcpPorts } from './compose/spec.ts'
+import { refuseChart } from './kubernetes/objects.ts'
 
 /** The names that docker compose looks for, in its order. */
 const COMPOSE_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml']
@@ -17,10 +18,14 @@ export interface ScaffoldedTest {
   readonly jobs: readonly string[]
 }
 
-/** The compose file in a folder, followed by its override file if it has one. Empty if there is none. */
+/**
+ * The compose file in a folder, followed by its override file if it has one. Empty if there is none.
+ * @throws UsageError if the folder is a Helm chart instead
+ */
 export const findComposeFiles = (folder: string): readonly string[] => {
   const exists = (name: string): boolean => existsSync(join(folder, name))
   const main = COMPOSE_FILES.find(exists)
+  if (main === undefined) refuseChart(relative('.', folder) || '.')
   return main === undefined ? [] : [main, main.replace('.y', '.override.y')].filter(exists)
 }
 

@@ -96,7 +96,9 @@ export const completeSelection = (
       : front === undefined
         ? []
         : [file.groupOf(front)]
-  const helpers = listByRole(file, 'application', 'database', 'job', 'idle')
+  const helpers = listByRole(file, 'application', 'database', 'job', 'idle').filter((name) =>
+    file.selectable.includes(name),
+  )
   return {
     services,
     clientServices: firstFilled(asked.clientServices ?? [], usualClients),

@@ -42,7 +42,7 @@ export const selectServices = (
   if (tested.length === 0)
     throw file.errorAt(['services', chosen[0]!], 'expected at least one replica, found 0')
   // Kubernetes starts everything, and its manifests declare no dependencies.
-  const beside = file.manifests ? file.names : matchServices(file, helpers)
+  const beside = file.manifests ? file.names : [...matchServices(file, helpers), ...file.jobs]
   const serving = clientServices.length > 0 ? matchServices(file, clientServices) : tested
   const needed = new Set([...tested, ...serving, ...beside])
   for (const name of needed)

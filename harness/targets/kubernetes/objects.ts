@@ -1,4 +1,6 @@
 /** Reads the objects in Kubernetes manifests, and remembers where each one is, for error messages. */
+import { existsSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { type Document, isMap, isNode, isScalar, LineCounter, parseAllDocuments } from 'yaml'
 import type { z } from 'zod'
 import { messageOf, UsageError } from '../../base/errors.ts'
@@ -83,6 +85,7 @@ export interface ManifestObject {
  * @throws UsageError with line and column
  */
 export const readObjects = (files: readonly string[]): readonly ManifestObject[] | undefined => {
+  for (const file of files) refuseChart(file)
   const sources = files.flatMap(parseFile)
   const isObject = ({ document }: Source) => document.has('apiVersion') && document.has('kind')
   if (!sources.some((source) => isMap(source.document.contents) && isObject(source)))
@@ -96,6 +99,17 @@ export const readObjects = (files: readonly string[]): readonly ManifestObject[]
     [group, kind, namespace, name].join('/')
   return [...new Map(objects.map((object) => [identify(object), object])).values()]
 }
+
+/** @throws UsageError if the path is a Helm chart, or its `Chart.yaml` */
+export const refuseChart = (path: string): void => {
+  const folder = basename(path) === CHART_FILE ? dirname(path) : path
+  if (existsSync(join(folder, CHART_FILE)))
+    throw new UsageError(
+      `${folder}: found a Helm chart; expected the file that this command writes: helm template app ${folder} > manifests.yaml`,
+    )
+}
+
+const CHART_FILE = 'Chart.yaml'
 
 const parseFile = (file: string): readonly Source[] => {
   const lines = new LineCounter()
