@@ -1,6 +1,8 @@
 /** Plays templates on virtual time, and compares what runs beside what with the rules of Antithesis. */
 import { expect, test } from 'vitest'
-import type { Call } from '../checkers/core/history/history.ts'
+import { unlimited } from '../checkers/core/checker.ts'
+import { type Call, History } from '../checkers/core/history/history.ts'
+import { templateChecker } from '../checkers/data-types/antithesis.ts'
 import { loadCatalog } from '../harness/base/catalog.ts'
 import type { RunRequest } from '../harness/run/request.ts'
 import workload from './antithesis.ts'
@@ -112,15 +114,31 @@ test.each<[string, Record<string, Behaviour>, string]>([
     'eventually_e did not end',
   ],
   ['the only check is skipped', { singleton_driver_s: { ms: 60_000 }, finally_f: {} }, 'only 0 of'],
-  [
-    'every driver asks to stop the faults',
-    { parallel_driver_p: { exitCode: 1, stopsFaults: true } },
-    'was not tested',
-  ],
 ])('the result is unknown if %s', async (_, template, reason) => {
   const { verdict } = await play(template)
   expect(verdict.outcome).toBe('unknown')
   expect(verdict.reasons[0]!.message).toContain(reason)
+})
+
+test('a template may have only anytime_ commands, and one that asks for quiet is judged while there is no fault', async () => {
+  expect((await play({ anytime_a: {} })).verdict.outcome).toBe('valid')
+  const { verdict } = await play({ anytime_a: { exitCode: 1, stopsFaults: true } })
+  expect(verdict.outcome).toBe('violation')
+})
+
+test('the result is unknown if a command has asked to stop the faults each time that it ran', () => {
+  const listing = { template: 'main', templates: [], commands: [] }
+  const events = [
+    { process: 'nemesis', type: 'invoke', f: 'kill', value: { phase: 'inject', episode: 0 } },
+    { process: 0, type: 'invoke', f: 'anytime_a', value: { node: 'n1' } },
+    { process: 0, type: 'ok', f: 'anytime_a', value: { exitCode: 1, stopsFaults: true } },
+    { process: 0, type: 'invoke', f: 'finish', value: null },
+    { process: 0, type: 'ok', f: 'finish', value: listing },
+  ] as const
+  expect(templateChecker(History.from<Call>(events), unlimited)).toMatchObject({
+    valid: 'unknown',
+    reason: expect.stringContaining('anytime_a was never judged'),
+  })
 })
 
 test('a plan cannot make a serial driver overlap another driver', async () => {

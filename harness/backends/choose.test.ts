@@ -36,7 +36,7 @@ const compose = (name: string, settings: object, client = 'redis') => {
 const builtIn = await Promise.all([...catalog.systems.keys()].map(resolve))
 const own = {
   compose: await compose('plain', {}),
-  readOnly: await compose('read-only', { read_only: true }),
+  fixed: await compose('fixed', { networks: { default: { ipv4_address: '172.30.0.5' } } }),
   program: await resolve({ program: process.execPath, workload: 'lin-kv' }),
   hosts: await resolve({ hosts: ['127.0.0.1:6379'], client: 'redis' }),
 }
@@ -131,11 +131,7 @@ test.each<readonly [RunRequirements, BackendName, string]>([
     'cannot trigger a fault on messages of raft; use --backend sim',
   ],
   [{ target: named('mysql-group') }, 'lockstep', 'cannot run mysql-group; use --backend docker'],
-  [
-    { target: own.readOnly },
-    'lockstep',
-    'cannot make the files of a read-only; use --backend docker',
-  ],
+  [{ target: own.fixed }, 'lockstep', 'cannot give nodes fixed addresses; use --backend docker'],
   [
     { target: own.program, nodes: 201 },
     'lockstep',

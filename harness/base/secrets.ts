@@ -16,7 +16,10 @@ const PATH_VARIABLE_NAME = /_(FILE|PATH|DIR)$/i
 export const isSecretName = (name: string): boolean =>
   SECRET_NAME.test(name.replaceAll('-', '_')) && !PATH_VARIABLE_NAME.test(name)
 
-/** A pattern for the end of the name of a field or a header whose value is secret. A plain `key` or `token` is rather an idempotency key or a fencing token. */
+/**
+ * A pattern for the end of the name of a field or a header whose value is secret. A plain `key` or `token` is rather an
+ * idempotency key or a fencing token.
+ */
 export const SECRET_FIELD = `(?:${[
   String.raw`(?:password|passwd|requirepass|secret)[\w-]{0,20}`,
   'authorization|cookie|jwt',

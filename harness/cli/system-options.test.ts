@@ -91,10 +91,10 @@ describe('conflicting or incomplete system options', () => {
 test('a valid compose file fails only for lack of an engine, and its ignored settings are listed', async () => {
   writeFileSync(
     join(folder, 'extra.yml'),
-    'services:\n  redis: {image: redis, ports: ["6379"], restart: always}\n',
+    'services:\n  redis: {image: redis, ports: ["6379"], privileged: true}\n',
   )
   const { exitCode, stderr } = await schism(...of('extra.yml', 'redis', 'redis'))
-  expect(stderr).toMatch(/extra\.yml: service redis: restart is ignored: /)
+  expect(stderr).toMatch(/extra\.yml: service redis: privileged is ignored: /)
   expect(stderr).toMatch(/schism: .*[Ee]ngine/)
   expect(exitCode).toBe(253)
 })

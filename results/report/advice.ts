@@ -92,7 +92,8 @@ const advice: AdviceTable = {
   'unexpected-error':
     'Look at the logs of the application: it should work while there is no fault.',
   'stopped-working':
-    'On virtual time (--backend lockstep), schism finds out whether a fault has caused this. If an action may be refused for good, as when a stock sells out, give it mayRunOut: true.',
+    'On virtual time (--backend lockstep), schism finds out whether a fault has caused this. ' +
+    'If an action may be refused for good, as when a stock sells out, give it mayRunOut: true.',
   'shared-state':
     'Read what the actions have done from the second argument of the check: (answer, { calls }) => …',
   'lost-contact': 'Check the connection to the engine with schism doctor, and run the test again.',

@@ -94,7 +94,7 @@ export const withCheck = (
       })(history, limits)
       const stats = verdict.stats ?? {}
       if (isShared) {
-        const reason = `"${name}": its check has another result beside the actions than on the history, so it reads variables that they change`
+        const reason = `"${name}": its check reads variables that the actions change, so it gives another result on the history`
         return { valid: 'unknown', code: 'shared-state', reason, stats }
       }
       const samples = [...silences.slice(0, 2), ...silences.slice(-2)]

@@ -168,6 +168,19 @@ describe('an action or a query that stops working', () => {
   })
 })
 
+test('an effect that never comes proves nothing if a part of the deployment has not run', async () => {
+  const { events, check } = await play(
+    { invariants: { [NAME]: eventually(failIfCalled) } },
+    () => false,
+  )
+  expect(check().valid).toBe(false)
+  events[0] = { ...events[0]!, value: { kind: 'omitted', parts: ['CronJob/mailer'] } }
+  expect(check()).toMatchObject({
+    valid: 'unknown',
+    reason: expect.stringContaining('has not run CronJob/mailer'),
+  })
+})
+
 test('a check judges the true value of a secret, which the history masks', async () => {
   const answer = () => ({ access_token: 'marker-0123456789abcdef' })
   for (const start of ['marker', '***']) {

@@ -25,16 +25,12 @@ const runExample = async (port: number) => {
   return { all, exitCode, readLog }
 }
 
-test('pods start with their init containers, names and restarts, and keep their claims through a kill', async () => {
-  const { all, exitCode, readLog } = await runExample(8080)
+test('pods start with their init containers, names, mapped ports and restarts, and keep their claims through a kill', async () => {
+  const { all, exitCode, readLog } = await runExample(80)
   expect(exitCode, all).toBe(0)
   expect(
     readLog('web-1').match(/init saw web-1 web-1.peers.default.svc.cluster.local at 10.0.0.2/g),
   ).toHaveLength(2)
   expect(readLog('caller')).toMatch(/crashed.*connected/s)
   expect(readLog('check')).toMatch(/Connection refused.*checked/s)
-})
-
-test('a Service with another target port is refused', async () => {
-  expect((await runExample(80)).all).toContain('cannot redirect port 80 of web-0 to 8080')
 })

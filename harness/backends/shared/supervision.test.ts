@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest'
+import type { Exit } from '../../../checkers/shared/fault-events.ts'
+import { seconds, sleep } from '../../base/clock.ts'
+import type { Processes } from '../../plugin/capabilities/processes.ts'
+import { Scheduler } from './simulated/scheduler.ts'
+import { type SupervisedContainer, Supervision } from './supervision.ts'
+
+/** Supervises one container. `starts` gets the time of each start, ms. */
+const supervise = (traits: Partial<SupervisedContainer>) => {
+  const clock = new Scheduler()
+  const starts: number[] = []
+  const reported: Exit[] = []
+  const start = async (names = ['api']) => void starts.push(...names.map(() => clock.now() / 1e6))
+  const supervision = new Supervision(clock, [{ name: 'api', isHelper: false, start, ...traits }])
+  const nothing = async () => {}
+  const processes = supervision.wrap({
+    start,
+    kill: nothing,
+    pause: nothing,
+  } as unknown as Processes)
+  const exit = (exitCode: number, upMs = 0) =>
+    supervision.handleExit({ kind: 'exit', node: 'api', exitCode, upMs }, (one) =>
+      reported.push(one),
+    )
+  return { starts, reported, processes, exit, wait: () => clock.run(sleep(clock, seconds(1))) }
+}
+
+test('the pause before a restart doubles, until a process has run for ten seconds', async () => {
+  const { starts, exit, wait } = supervise({ restart: 'on-failure' })
+  for (const upMs of [0, 0, 0, 10_000]) {
+    exit(1, upMs)
+    await wait()
+  }
+  expect(starts).toEqual([100, 1200, 2400, 3100])
+})
+
+test('a node that a fault has killed stays down until its heal', async () => {
+  const { starts, processes, exit, wait } = supervise({ restart: 'always' })
+  exit(0)
+  await processes.kill(['api'])
+  await wait()
+  await processes.start(['api'])
+  expect(starts).toEqual([1000])
+})
+
+test('a heal does not run a job again', async () => {
+  const { starts, reported, processes, exit } = supervise({
+    restart: 'on-failure',
+    mayFinish: true,
+  })
+  exit(0)
+  await processes.start(['api'])
+  expect([starts, reported]).toMatchObject([[], [{ hasFinished: true }]])
+})
+
+test("a helper's crash is reported, and the end of its work is not", () => {
+  const { reported, exit } = supervise({ isHelper: true, restart: 'no', mayFinish: true })
+  exit(0)
+  exit(3)
+  expect(reported).toEqual([{ kind: 'exit', node: 'api', exitCode: 3, upMs: 0 }])
+})
