@@ -51,6 +51,8 @@ export const suspiciousCodes = [
   'stopped-working',
   /** A check depends on variables that the actions change, so the history does not decide it. */
   'shared-state',
+  /** A check or a model would accept any answer. */
+  'check-cannot-fail',
 ] as const
 
 /** Machine-readable reasons for an `unknown` verdict. Programs should test these codes instead of parsing `reason`. */

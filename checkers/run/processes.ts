@@ -36,6 +36,9 @@ const EXIT_GRACE_NS = 30e9
 /** Signals that indicate a bug in the program. */
 const FATAL_SIGNALS: readonly unknown[] = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE']
 
+/** How a shell ends whose child has got one of them. */
+const FATAL_CODES: readonly unknown[] = [139, 134, 135, 132, 136]
+
 export interface CrashOptions {
   /** Whether a server may refuse to start on files that a fault has torn. Redis does so by design. */
   readonly mayRefuseTornFiles: boolean
@@ -75,13 +78,16 @@ const describeCrashes = (crashes: readonly Exit[], episodes: readonly Episode[])
   const first = crashes[0]!
   const others = crashes.length - 1
   const more = others === 0 ? '' : ` (and ${pluralize(others, 'later exit')})`
+  const job = first.mayBeJob
+    ? `; if ${first.node} is a job that cannot run twice, list it in the test's jobs`
+    : ''
   const { node, time } = first
   const tearing = findTornWriteFault(episodes, first)
   const restart =
     tearing !== undefined && isOrderly(first) && findStart(first) >= tearing.requestedAt
       ? `; it had started after the fault ${formatEpisodeName(tearing)}, and --accept-failed-restart accepts a refusal of torn files`
       : ''
-  return { type: 'crash', summary: describeExit(first) + more + restart, ops: [], node, time }
+  return { type: 'crash', summary: describeExit(first) + more + job + restart, ops: [], node, time }
 }
 
 const describeExit = ({ node, time, signal, exitCode, logLine }: Exit): string => {
@@ -98,8 +104,7 @@ const findExcuse = (
   { mayRefuseTornFiles }: CrashOptions,
 ): string | undefined => {
   if (exit.isNeverIntended === true) return undefined
-  if (exit.hasFinished === true)
-    return 'it has no port, so schism takes it for a job that has done its work'
+  if (exit.hasFinished === true) return 'schism takes it for a job that has done its work'
   const harmful = episodes.findLast((episode) => mayHaveCausedExit(episode, exit))
   if (harmful !== undefined)
     return `a server may stop after the fault ${formatEpisodeName(harmful)}`
@@ -124,8 +129,8 @@ const findExcuse = (
     : undefined
 }
 
-const isOrderly = ({ hasFatalError, signal }: Exit): boolean =>
-  hasFatalError !== true && !FATAL_SIGNALS.includes(signal)
+const isOrderly = ({ hasFatalError, signal, exitCode }: Exit): boolean =>
+  hasFatalError !== true && !FATAL_SIGNALS.includes(signal) && !FATAL_CODES.includes(exitCode)
 
 const mayHaveCausedExit = (episode: Episode, exit: Exit): boolean => {
   const { harm, targets, requestedAt } = episode

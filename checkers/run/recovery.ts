@@ -123,14 +123,15 @@ const judgeActions = (history: History): Verdict | undefined => {
   const faults = readEpisodes(history).length
   const working = Array.isArray(control?.working) ? control.working : []
   const broken = stopped.find(({ name }) => working.includes(name))
-  const found = broken ?? stopped.find(({ isRefused }) => !isRefused || (faults > 0 && !control))
+  const found =
+    broken ?? stopped.find(({ mayBeIntended }) => !mayBeIntended || (faults > 0 && !control))
   if (found === undefined) return undefined
   const description = `${found.description}${quoteLog(history, [])}`
   const excuse = findExcuse(history, description)
   if (excuse !== undefined) return excuse
-  if (broken === undefined)
+  if (broken === undefined || broken.isDoubtful)
     return { valid: 'unknown', code: 'stopped-working', reason: description }
-  const calls = [...history.operations()].filter(({ invoke }) => invoke.f === broken.name)
+  const calls = [...history.operations()].filter(({ invoke }) => invoke.f === broken.f)
   const lastOk = calls.findLastIndex(({ outcome }) => outcome === 'ok')
   const proof = new Set([calls[lastOk], calls[lastOk + 1], calls.at(-1)])
   const ops = [...proof].flatMap((call) => call?.invoke.index ?? [])

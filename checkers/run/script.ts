@@ -8,6 +8,7 @@ import type { Checker } from '../core/checker.ts'
 import { type History, INVOKE, NEMESIS } from '../core/history/history.ts'
 import { isAnswered } from '../shared/answered.ts'
 import { readEpisodes } from '../shared/fault-events.ts'
+import { readActionProbe } from './stopped-actions.ts'
 
 /**
  * Makes a checker accept a run in which some kind of operation never succeeded, or in which reads saw nothing.
@@ -19,7 +20,9 @@ export const relaxForScript = (check: Checker, reads: readonly string[]): Checke
     if (verdict.valid !== 'unknown') return verdict
     const { code, reason: _, ...rest } = verdict
     const isEnough =
-      code === 'too-few-operations' || (code === 'vacuous' && hasRead(history, reads))
+      code === 'too-few-operations' ||
+      code === 'check-cannot-fail' ||
+      (code === 'vacuous' && (hasRead(history, reads) || readActionProbe(history) !== undefined))
     return isEnough && !refusesWrites(history, reads) ? { ...rest, valid: true } : verdict
   }, check)
 

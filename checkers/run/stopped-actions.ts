@@ -4,7 +4,7 @@
  */
 import type { History, Operation } from '../core/history/history.ts'
 import { appendTo } from '../core/maps.ts'
-import { findObservations } from '../shared/fault-events.ts'
+import { findObservations, type ProbedAction } from '../shared/fault-events.ts'
 import { findPhaseStart } from './phases.ts'
 import { MIN_FAILED_ATTEMPTS } from './progress.ts'
 
@@ -12,10 +12,14 @@ import { MIN_FAILED_ATTEMPTS } from './progress.ts'
 export const SUCCESSES_TO_WORK = 3
 
 export interface StoppedAction {
+  readonly f: string
+  /** What must work in the run without faults, as `listWorkingActions` names it. */
   readonly name: string
   readonly description: string
-  /** Whether the system refuses it, which a correct one may do for good. Otherwise it gets errors or no answer. */
-  readonly isRefused: boolean
+  /** Whether a correct system may do this for good: it refuses the action, or only some replicas fail it. */
+  readonly mayBeIntended: boolean
+  /** Set if the test's own inputs may be to blame. */
+  readonly isDoubtful?: boolean
 }
 
 /** The calls of each query in the final phase, separately for each replica that was asked. */
@@ -31,39 +35,67 @@ const isAnswered = (calls: readonly Operation[]): boolean =>
   calls.some(({ outcome }) => outcome === 'ok')
 
 /** Undefined if the run has not probed its actions. */
-const readProbe = (history: History) => {
+export const readActionProbe = (history: History): readonly ProbedAction[] | undefined => {
   const [probe] = findObservations(history, 'action-probe')
-  return probe && Object.entries(probe.actions ?? {}).filter(([, one]) => one instanceof Object)
+  return Array.isArray(probe?.actions)
+    ? probe.actions.filter((one) => one instanceof Object)
+    : undefined
+}
+
+const groupByAction = (probed: readonly ProbedAction[]) => {
+  const groups = new Map<string, ProbedAction[]>()
+  for (const one of probed) appendTo(groups, one.action, one)
+  return [...groups]
+}
+
+/** Only a leader may accept an action, and a fault may change the leader. So one replica counts only if all work without faults. */
+const nameAtEachReplica = (action: string): string => `${action} at each replica`
+
+const findStop = (action: string, replicas: readonly ProbedAction[]): StoppedAction | undefined => {
+  const stopped = replicas.filter(
+    (one) => one.attempts >= MIN_FAILED_ATTEMPTS && one.successes === 0,
+  )
+  if (stopped.length === 0) return undefined
+  const { replica, attempts, failure, isRefused = false, hasOldInputs } = stopped[0]!
+  const isPartial = stopped.length < replicas.length
+  const isDoubtful = isRefused && hasOldInputs === true
+  const calls = `${attempts} calls${replicas.length > 1 ? ` of ${replica}` : ''}`
+  const doubt = isDoubtful ? '; its inputs come from earlier calls, and may be out of date' : ''
+  return {
+    f: action,
+    name: isPartial ? nameAtEachReplica(action) : action,
+    description: `the action ${action} ${isRefused ? 'was refused' : 'failed'} in all ${calls} at the end of the run (${failure})${doubt}`,
+    mayBeIntended: isRefused || isPartial,
+    isDoubtful,
+  }
 }
 
 export const listStoppedActions = (history: History): readonly StoppedAction[] => {
-  const probed = readProbe(history)
+  const probed = readActionProbe(history)
   if (probed === undefined) return []
-  const actions = probed
-    .filter(([, { attempts, successes }]) => attempts >= MIN_FAILED_ATTEMPTS && successes === 0)
-    .map(([name, { attempts, failure, isRefused = false }]) => ({
-      name,
-      description: `the action ${name} ${isRefused ? 'was refused' : 'failed'} in all ${attempts} calls at the end of the run (${failure})`,
-      isRefused,
-    }))
+  const actions = groupByAction(probed).flatMap((group) => findStop(...group) ?? [])
   const queries = listFinalQueries(history)
     .filter((calls) => calls.length > 1 && !isAnswered(calls))
     .map((calls) => {
       const { invoke, completion } = calls.at(-1)!
       const failure = completion?.error ?? JSON.stringify(completion?.value)
       const description = `the query of "${invoke.f}" failed in all ${calls.length} calls at the end of the run (${failure})`
-      return { name: invoke.f, description, isRefused: false }
+      return { f: invoke.f, name: invoke.f, description, mayBeIntended: false }
     })
   return [...actions, ...queries]
 }
 
 /** The actions and queries that work at the end of a run without faults. Undefined if that run has not got so far. */
 export const listWorkingActions = (history: History): readonly string[] | undefined => {
-  const probed = readProbe(history)
+  const probed = readActionProbe(history)
   if (probed === undefined) return undefined
   const stopped = listStoppedActions(history).map(({ name }) => name)
+  const works = ({ successes }: ProbedAction): boolean => successes >= SUCCESSES_TO_WORK
   const names = [
-    ...probed.flatMap(([name, { successes }]) => (successes >= SUCCESSES_TO_WORK ? [name] : [])),
+    ...groupByAction(probed).flatMap(([action, replicas]) => [
+      ...(replicas.some(works) ? [action] : []),
+      ...(replicas.every(works) ? [nameAtEachReplica(action)] : []),
+    ]),
     ...listFinalQueries(history).flatMap((calls) =>
       isAnswered(calls) ? [calls[0]!.invoke.f] : [],
     ),

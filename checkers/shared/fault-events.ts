@@ -55,6 +55,8 @@ export interface Exit {
   readonly isNeverIntended?: true
   /** In production a supervisor restarts the node, so it may exit in order to be restarted. */
   readonly isSupervised?: true
+  /** A fault has killed the node before, and nothing says that it may run twice. */
+  readonly mayBeJob?: true
   /** The node has ended with code 0, and nothing says that it must keep running. */
   readonly hasFinished?: true
   readonly killedBy?: 'lack-of-memory' | 'outsider'
@@ -143,13 +145,20 @@ export type FaultRecord =
       readonly reason: string
     }
 
+/** The calls of one action at one replica. */
 export interface ProbedAction {
+  readonly action: string
+  readonly replica: string
   readonly attempts: number
   readonly successes: number
   /** The last error or refusal. */
   readonly failure?: string
   /** Whether that was a refusal. */
   readonly isRefused?: boolean
+  /** Set if all its inputs have come from calls before the probe. A call with an unknown outcome may have outdated them. */
+  readonly hasOldInputs?: boolean
+  /** The message of an assertion that the action has failed. */
+  readonly assertion?: string
 }
 
 /** All that decides the input of a call, beside the results of earlier calls. */
@@ -237,7 +246,7 @@ export type Observation =
       readonly unmasked?: readonly (readonly [operation: number, problem: string | null])[]
     }
   /** At the end of a test, clients have called each action until it succeeded. */
-  | { readonly kind: 'action-probe'; readonly actions: Readonly<Record<string, ProbedAction>> }
+  | { readonly kind: 'action-probe'; readonly actions: readonly ProbedAction[] }
   /** The same run without its faults has ended, and these actions and queries worked then. */
   | { readonly kind: 'control'; readonly working: readonly string[] }
   /** The parts of the user's deployment that schism does not run. */

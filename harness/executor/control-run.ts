@@ -1,6 +1,7 @@
 /** On virtual time, the same run without its faults shows whether they are why an action has stopped working. */
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { findPhaseStart } from '../../checkers/run/phases.ts'
 import { listWorkingActions } from '../../checkers/run/stopped-actions.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import { backendTraits } from '../../results/backends.ts'
@@ -10,14 +11,26 @@ import { files } from '../../results/store.ts'
 import { loadHistory } from '../judge/input.ts'
 import { assignRunId } from '../run/plan.ts'
 
-/** Returns the run without its faults, if that can decide the verdict. */
-export const planControl = (run: RunRecord, verdict: VerdictRecord): RunRecord | undefined => {
-  const isOpen = verdict.outcome === 'unknown' && hasReason(verdict, 'stopped-working')
-  if (!isOpen || !backendTraits[run.backend].isDeterministic) return undefined
-  if (run.schedule.episodes.length === 0) return undefined
-  // Bursts follow the faults. At the full rate, the control uses up at least as much of a stock as the run did.
-  const { load: _, ...schedule } = run.schedule
-  return { ...run, ...assignRunId(run), faults: [], schedule: { ...schedule, episodes: [] } }
+/** Whether the same run without its faults can decide a verdict. */
+export const needsControl = ({ backend, schedule }: RunRecord, verdict: VerdictRecord): boolean =>
+  verdict.outcome === 'unknown' &&
+  hasReason(verdict, 'stopped-working') &&
+  backendTraits[backend].isDeterministic &&
+  schedule.episodes.length > 0
+
+/**
+ * Returns the run in `folder` without its faults. Its clients go on at the full rate until that run's last query. So a stock that has
+ * sold out there does so here too, and a session that has expired.
+ */
+export const planControl = async (run: RunRecord, folder: string): Promise<RunRecord> => {
+  const { history } = await loadHistory({ path: folder })
+  const lastQueryNs = [...history.operations()].at(-1)?.invoke.time ?? 0
+  const lastNs = Math.max(lastQueryNs, findPhaseStart(history, 'final') ?? 0)
+  const endS = Math.ceil((lastNs - findPhaseStart(history, 'main')!) / 1e9)
+  const timeLimitS = Math.max(run.timeLimitS, endS)
+  const { load: _, ...rest } = run.schedule
+  const schedule = { ...rest, episodes: [], quiet: [{ at: 0, for: timeLimitS }] }
+  return { ...run, ...assignRunId(run), timeLimitS, faults: [], schedule }
 }
 
 /**

@@ -38,6 +38,7 @@ export interface Plan<C extends Call = Call> {
   }
   /**
    * Returns the calls that show whether each kind of operation has recovered. They follow the final reads, and stay out of the history.
+   * Thread n calls the nth of the `servers`.
    * @param timeoutMs how long the system has to recover; 0 in a run without faults
    */
   probe?(timeoutMs: number): Generator<C>
@@ -84,6 +85,8 @@ export interface Workload<
   readonly client: T
   /** The operations (`f`) without side effects. If one is indeterminate, it completes as `fail`, not `info`. */
   readonly safe: readonly C['f'][]
+  /** The operations whose values a user's model or key function computes with. The history masks only their known secrets. */
+  readonly computedFrom?: readonly string[]
   readonly options: O
   /** The consistency models that the workload can check. Promising any other model is a usage error. Default: all models. */
   readonly promises?: PromiseLevels<L>

@@ -66,6 +66,7 @@ export const chooseRecoveryTimeoutMs = (run: RunRecord, readyMs: number): number
 export class FinalPhase {
   /** When the system was ready after the last heal; ns. */
   private readyAt = 0
+  private finalClients: Interpreter<Call> | undefined
   private stalled = new AbortController().signal
 
   constructor(private readonly context: FinalPhaseContext) {}
@@ -138,6 +139,11 @@ export class FinalPhase {
     }
   }
 
+  private reachEachNode(): Interpreter<Call> {
+    this.finalClients ??= this.context.reachEachNode()
+    return this.finalClients
+  }
+
   /** Whether to wait the full recovery timeout. A system that never answered gets no verdict anyway, so it is not waited for. */
   private get shouldWaitForRecovery(): boolean {
     const { calls, episodes } = this.context.run.schedule
@@ -152,7 +158,7 @@ export class FinalPhase {
     recorder.recordObservation({ kind: 'phase', phase: 'final' })
     const final = typeof plan.final === 'function' ? plan.final(keys) : plan.final
     if (final === undefined) return
-    const interpreter = plan.keepsClients ? this.context.interpreter : this.context.reachEachNode()
+    const interpreter = plan.keepsClients ? this.context.interpreter : this.reachEachNode()
     this.stalled = stall.watch()
     const signal = AbortSignal.any([this.context.signal, this.stalled])
     const before = { calls: answers.calls, answers: answers.answers }
@@ -182,14 +188,14 @@ export class FinalPhase {
 
   /** Runs the workload's own probe. @returns whether it has one */
   private async probeActions(): Promise<boolean> {
-    const { run, plan, interpreter, suspects, timeoutMs, signal } = this.context
+    const { run, plan, suspects, timeoutMs, signal } = this.context
     const calls = plan.probe?.(run.schedule.episodes.length > 0 ? timeoutMs : 0)
     if (calls === undefined) return false
     const record: RunSettings<Call>['record'] = (event) => {
       suspects?.handleEvent(event as HistoryEvent)
       return event as HistoryEvent
     }
-    await interpreter.run(calls, signal, { record })
+    await this.reachEachNode().run(calls, signal, { record })
     return true
   }
 

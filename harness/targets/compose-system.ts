@@ -75,7 +75,7 @@ export const createComposeSystem = (
   const { runs } = client.protocol
   const wanted = completeSelection(file, asked, client.protocol)
   const selection = withoutOtherProtocols(selectServices(file, wanted), { file, asked, catalog })
-  const composed = new Composed(file, selection, asked, runs === 'commands')
+  const composed = new Composed(file, selection, asked, runs)
   const services = [...new Set([...selection.tested, ...selection.serving])].map((name) => ({
     name,
     ...(selection.serving.includes(name) && {
@@ -172,7 +172,7 @@ class Composed {
     private readonly file: ComposeProject,
     private readonly selection: ServiceSelection,
     private readonly consent: GrantedPrivileges,
-    private readonly hasTemplate: boolean,
+    private readonly runs: Protocol['runs'],
   ) {
     this.participants = [...selection.tested, ...selection.helpers]
   }
@@ -237,12 +237,15 @@ class Composed {
     const containersOf = (other: string): readonly string[] =>
       all.flatMap(({ name }) => (this.serviceOf(name) === other ? [name] : []))
     const plain = buildNodeSpec(file, { service, node, participants }, containersOf)
-    const spec = this.hasTemplate ? withAntithesisFiles(plain) : plain
+    const spec = this.runs === 'commands' ? withAntithesisFiles(plain) : plain
     if (file.manifests) return completeSpec(spec, file.manifests.containers.get(service)!, all)
     const isHelper = this.selection.helpers.includes(service)
     const isDeclaredJob = file.jobs.includes(service)
     const isWaitedFor = isJob(file, service, participants)
-    const isClientTarget = this.selection.serving.includes(service) && !this.hasTemplate
+    const isClientTarget = this.selection.serving.includes(service) && this.runs !== 'commands'
+    // If a server of an application ends with code 0, its actions stop working, and that is reported.
+    const mayBeJob =
+      this.runs === 'actions' ? spec.settings?.health === undefined : mayFinish(file, service)
     const settings = {
       ...spec.settings,
       ...(isDeclaredJob && { isOneShot: true as const }),
@@ -250,8 +253,7 @@ class Composed {
       ...(isHelper &&
         isWaitedFor &&
         spec.settings?.restart === 'always' && { restart: 'on-failure' as const }),
-      ...((isHelper || mayFinish(file, service)) &&
-        !isClientTarget && { mayFinish: true as const }),
+      ...((isHelper || mayBeJob) && !isClientTarget && { mayFinish: true as const }),
     }
     return { ...spec, settings, ...(settings.restart !== 'no' && { isSupervised: true }) }
   }

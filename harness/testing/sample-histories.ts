@@ -78,7 +78,10 @@ const observations: readonly Observation[] = [
   { kind: 'sent', operation: 0, statements: ['SELECT FROM t'] },
   { kind: 'choices', operation: 0, choices: { id: 1 } },
   { kind: 'checked', invariant: 'it holds', right: [0], wrong: [], unmasked: [[0, null]] },
-  { kind: 'action-probe', actions: { read: { attempts: 9, successes: 0, failure: 'no' } } },
+  {
+    kind: 'action-probe',
+    actions: [{ action: 'read', replica: 'n1', attempts: 9, successes: 0, failure: 'no' }],
+  },
   { kind: 'control', working: ['read'] },
   { kind: 'omitted', parts: ['CronJob/send'] },
   { kind: 'protocol-error', node: 'n1', message: 'printed a text' },

@@ -94,6 +94,8 @@ const advice: AdviceTable = {
   'stopped-working':
     'On virtual time (--backend lockstep), schism finds out whether a fault has caused this. ' +
     'If an action may be refused for good, as when a stock sells out, give it mayRunOut: true.',
+  'check-cannot-fail':
+    'Let a check end with "return true" if it is right as it is. Let a model return a result.',
   'shared-state':
     'Read what the actions have done from the second argument of the check: (answer, { calls }) => …',
   'lost-contact': 'Check the connection to the engine with schism doctor, and run the test again.',

@@ -4,6 +4,7 @@ import type { History, HistoryEvent, Operation } from '../../core/history/histor
 import { appendTo } from '../../core/maps.ts'
 import type { Model } from '../../core/model.ts'
 import { onlyIfBroken, situationFromStat, withRules } from '../../core/rule.ts'
+import { readActionProbe } from '../../run/stopped-actions.ts'
 import { makeVerdict, type UnknownReason } from '../../shared/define-checker.ts'
 import { readEpisodes } from '../../shared/fault-events.ts'
 import { formatTime } from '../../shared/format.ts'
@@ -81,7 +82,15 @@ export const createActionsChecker = ({
     const all = actions.map((action) => ({ action, calls: listOperations(history, [action]) }))
     const anomalies = all.map(({ action, calls }): Anomaly | undefined => {
       const failed = calls.find(({ completion }) => findFailedAssertion(completion?.value))
-      if (failed === undefined) return undefined
+      const late = readActionProbe(history)?.find((one) => one.action === action && one.assertion)
+      if (failed === undefined)
+        return (
+          late && {
+            type: assertionRule.name,
+            summary: `${action} at the end of the run: ${late.assertion}`,
+            ops: [],
+          }
+        )
       const { value, time, index } = failed.invoke
       const message = findFailedAssertion(failed.completion!.value)
       const summary = `${action} ${quoteValue(value)} at ${formatTime(time)}: ${message}`
@@ -126,6 +135,12 @@ export const createLinearizableActionsChecker = (
       const succeeded = calls.filter(({ outcome }) => outcome === 'ok')
       const stats = { ...verdict.stats, overlaps: countOverlaps(succeeded) }
       if (verdict.valid !== true || succeeded.some(isCompared)) return { ...verdict, stats }
-      return makeVerdict([], [], stats, `the model of "${name}" expects a result from no call`)
+      const code = succeeded.length === 0 ? 'too-few-operations' : 'check-cannot-fail'
+      return {
+        valid: 'unknown',
+        code,
+        reason: `the model of "${name}" expects a result from no call`,
+        stats,
+      }
     },
   )

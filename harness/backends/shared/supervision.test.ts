@@ -17,6 +17,7 @@ const supervise = (traits: Partial<SupervisedContainer>) => {
     start,
     kill: nothing,
     pause: nothing,
+    state: async () => ({ state: 'gone' }),
   } as unknown as Processes)
   const exit = (exitCode: number, upMs = 0) =>
     supervision.handleExit({ kind: 'exit', node: 'api', exitCode, upMs }, (one) =>
@@ -41,6 +42,14 @@ test('a node that a fault has killed stays down until its heal', async () => {
   await wait()
   await processes.start(['api'])
   expect(starts).toEqual([1000])
+})
+
+test('a pause takes effect on a node that waits for its restart', async () => {
+  const { starts, processes, exit, wait } = supervise({ restart: 'always' })
+  exit(0)
+  await processes.pause(['api'])
+  await wait()
+  expect(starts).toEqual([0])
 })
 
 test('a heal does not run a job again', async () => {

@@ -17,6 +17,9 @@ export interface SupervisedContainer extends Pick<ContainerSettings, 'restart' |
 
 export class Supervision {
   private readonly finished = new Set<string>()
+  /** The nodes that a fault has ever ended, and those of them that it keeps down. */
+  private readonly killed = new Set<string>()
+  private readonly keptDown = new Set<string>()
   private readonly pausesMs = new Map<string, number>()
   /** The functions that cancel the restarts which are due. */
   private readonly due = new Map<string, () => void>()
@@ -37,7 +40,8 @@ export class Supervision {
     } else if (hasSucceeded && mayFinish) {
       this.finished.add(exit.node)
       if (!isHelper) observe({ ...exit, hasFinished: true })
-    } else if (!isHelper || restart !== undefined) observe(exit)
+    } else if (mayFinish && this.killed.has(exit.node)) observe({ ...exit, mayBeJob: true })
+    else if (!isHelper || restart !== undefined) observe(exit)
   }
 
   /** Cancels the restarts that are due. */
@@ -52,6 +56,7 @@ export class Supervision {
   wrap(processes: Processes): Processes {
     const start = async (names: readonly string[]): Promise<void> => {
       this.stop(names)
+      for (const name of names) this.keptDown.delete(name)
       await processes.start(names.filter((name) => !this.finished.has(name)))
     }
     return {
@@ -59,19 +64,29 @@ export class Supervision {
       start,
       hasFinished: (name) => this.finished.has(name),
       kill: (names) => {
-        this.stop(names)
+        this.keepDown(names)
         return processes.kill(names)
       },
       terminate: (names, graceMs) => {
-        this.stop(names)
+        this.keepDown(names)
         return processes.terminate(names, graceMs)
       },
       pause: async (names) => {
-        const waiting = names.filter((name) => this.due.has(name))
-        if (waiting.length > 0) await start(waiting)
-        return processes.pause(names)
+        await processes.pause(names)
+        // A node may be between its exit and its restart.
+        for (const { name, restart = 'no' } of this.containers) {
+          if (!names.includes(name) || restart === 'no' || this.keptDown.has(name)) continue
+          if ((await processes.state(name)).state !== 'gone') continue
+          await start([name])
+          await processes.pause([name])
+        }
       },
     }
+  }
+
+  private keepDown(names: readonly string[]): void {
+    this.stop(names)
+    for (const name of names) for (const set of [this.killed, this.keptDown]) set.add(name)
   }
 
   private restartLater({ name, start }: SupervisedContainer, upMs: number): void {

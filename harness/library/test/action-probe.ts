@@ -1,9 +1,10 @@
 /**
- * Calls each action at the end of a run until it succeeds, one call at a time. `checkers/run/stopped-actions.ts` judges the counts.
- * After faults, one success shows that an action has recovered, and the probe tries long for it. Without faults, it only shows
- * which actions succeed readily.
+ * Calls each action at each replica at the end of a run until it succeeds, one call at a time. `checkers/run/stopped-actions.ts`
+ * judges the counts. After faults, one success shows that an action has recovered, and the probe tries long for it. Without faults,
+ * it only shows which actions succeed readily.
  */
 import type { Call, HistoryEvent } from '../../../checkers/core/history/history.ts'
+import { findFailedAssertion } from '../../../checkers/data-types/invariants/calls.ts'
 import { MIN_FAILED_ATTEMPTS } from '../../../checkers/run/progress.ts'
 import { SUCCESSES_TO_WORK } from '../../../checkers/run/stopped-actions.ts'
 import type { Observation, ProbedAction } from '../../../checkers/shared/fault-events.ts'
@@ -17,6 +18,22 @@ export interface ProbedSource extends InputSource {
   readonly mayRunOut?: boolean
 }
 
+export interface ProbeSettings {
+  readonly sources: readonly ProbedSource[]
+  /** Thread n calls the nth of these. */
+  readonly replicas: readonly string[]
+  readonly random: Random
+  /** 0 in a run without faults. */
+  readonly timeoutMs: number
+}
+
+/** One action at one replica. */
+interface Target {
+  readonly source: ProbedSource
+  readonly thread: number
+  counts: ProbedAction
+}
+
 /** How often an action may be refused. After faults, one that succeeds in 2 % of its calls almost surely does so within these. */
 const ATTEMPTS = { withFaults: 250, without: 30 }
 /** The first calls follow each other at once. The others are spread over the time that the system has to recover. */
@@ -25,84 +42,95 @@ const SHORTEST_PAUSE_MS = 10
 /** A slow system gets this much more time for its attempts. */
 const OVERTIME_MS = 60_000
 
-/** It changes in `update`, unlike other generators, because it runs only once and nothing wraps it. */
+const hasRunOut = ({ source, counts }: Target): boolean =>
+  source.mayRunOut === true && counts.isRefused === true
+
+/** Unlike other generators, it changes itself. It runs only once, and the interpreter discards none of its steps. */
 export class ActionProbe implements Generator {
-  private readonly counts = new Map<string, ProbedAction>()
-  private calls = 0
+  private readonly targets: readonly Target[]
+  /** The IDs of the probe's own calls. */
+  private readonly ids = new Set<number>()
+  private turns = 0
   private begun: number | undefined
   private dueAt = 0
-  private drawn: Call | undefined
+  private current: { readonly target: Target; readonly call: Call } | undefined
   private hasEnded = false
 
-  /** @param timeoutMs 0 in a run without faults */
   constructor(
-    private readonly sources: readonly ProbedSource[],
     private readonly journal: Journal,
-    private readonly random: Random,
-    private readonly timeoutMs: number,
+    private readonly settings: ProbeSettings,
   ) {
-    for (const { f } of sources) this.counts.set(f, { attempts: 0, successes: 0 })
+    this.targets = settings.replicas.flatMap((replica, thread) =>
+      settings.sources.map((source) => ({
+        source,
+        thread,
+        counts: { action: source.f, replica, attempts: 0, successes: 0, hasOldInputs: true },
+      })),
+    )
   }
 
   /** Undefined if the probe was cut short. */
   get result(): Observation | undefined {
-    const judged = this.sources.filter((source) => !this.hasRunOut(source))
-    const actions = Object.fromEntries(judged.map(({ f }) => [f, this.counts.get(f)!]))
+    const actions = this.targets.flatMap((target) => (hasRunOut(target) ? [] : [target.counts]))
     return this.hasEnded ? { kind: 'action-probe', actions } : undefined
   }
 
   step({ free, threads, time }: Context): Step {
     this.begun ??= time
     if (free.length < threads.length) return { kind: 'pending', next: this }
-    const open = this.sources.filter((source) => this.isOpen(source, (time - this.begun!) / 1e6))
-    this.hasEnded = open.length === 0
+    const open = this.targets.filter((target) => this.isOpen(target, (time - this.begun!) / 1e6))
+    this.hasEnded = open.length === 0 || this.targets.some(({ counts }) => counts.assertion)
     if (this.hasEnded) return { kind: 'done' }
     if (time < this.dueAt) return { kind: 'pending', until: this.dueAt, next: this }
     const { inputs } = this.journal
-    const chance = this.random.fork(String(this.calls))
+    const chance = this.settings.random.fork(String(this.turns))
     // An action may need what another one creates, so every third call is of any action.
-    const needsOthers = this.calls % 3 === 2 && open.some(({ f }) => this.counts.get(f)!.isRefused)
-    const attempts = ({ f }: ProbedSource): number => this.counts.get(f)!.attempts
-    const source = needsOthers
-      ? chance.pick(this.sources)
-      : open.toSorted((a, b) => attempts(a) - attempts(b))[0]!
-    this.drawn = inputs.draw(source, inputs.findUnusedId(), chance)
-    return { kind: 'call', call: this.drawn, at: time, thread: free[0]!, next: this }
+    const needsOthers = this.turns % 3 === 2 && open.some(({ counts }) => counts.isRefused)
+    const target = needsOthers
+      ? chance.pick(this.targets)
+      : open.toSorted((a, b) => a.counts.attempts - b.counts.attempts)[0]!
+    const call = inputs.draw(target.source, inputs.findUnusedId(), chance)
+    if (call === undefined) {
+      this.count(target, time, { failure: 'its input has nothing to pick', isRefused: true })
+      return { kind: 'pending', until: this.dueAt, next: this }
+    }
+    this.current = { target, call }
+    return { kind: 'call', call, at: time, thread: target.thread, next: this }
   }
 
   update({ time }: Context, event: HistoryEvent): Generator {
-    const { type, f, error, value } = event
+    const { type, error, value } = event
+    const { target, call } = this.current!
     if (type === 'invoke') {
-      this.journal.begin(this.drawn!, event)
+      const { id, after = 0 } = this.journal.begin(call, event)!
+      this.ids.add(id)
+      if (this.ids.has(after) || !this.journal.inputs.hasReadCalls(call))
+        target.counts = { ...target.counts, hasOldInputs: false }
       return this
     }
     this.journal.end(event, false)
-    const { attempts, successes } = this.counts.get(f)!
-    const failure = type !== 'ok' && {
-      failure: error ?? (typeof value === 'string' ? value : JSON.stringify(value)),
-      isRefused: error === undefined,
-    }
-    this.counts.set(f, {
-      attempts: attempts + 1,
-      successes: successes + Number(type === 'ok'),
-      ...failure,
-    })
-    const spreadMs = ++this.calls < QUICK_CALLS ? 0 : this.timeoutMs / ATTEMPTS.withFaults
-    this.dueAt = time + milliseconds(Math.ceil(Math.max(SHORTEST_PAUSE_MS, spreadMs)))
+    const assertion = findFailedAssertion(value)
+    const failure = error ?? (typeof value === 'string' ? value : JSON.stringify(value))
+    if (type !== 'ok') this.count(target, time, { failure, isRefused: error === undefined })
+    else if (assertion !== undefined) this.count(target, time, { assertion })
+    else this.count(target, time, { successes: target.counts.successes + 1 })
     return this
   }
 
-  private hasRunOut({ f, mayRunOut }: ProbedSource): boolean {
-    return mayRunOut === true && this.counts.get(f)!.isRefused === true
+  private count(target: Target, time: number, news: Partial<ProbedAction>): void {
+    target.counts = { ...target.counts, attempts: target.counts.attempts + 1, ...news }
+    const spreadMs = ++this.turns < QUICK_CALLS ? 0 : this.settings.timeoutMs / ATTEMPTS.withFaults
+    this.dueAt = time + milliseconds(Math.ceil(Math.max(SHORTEST_PAUSE_MS, spreadMs)))
   }
 
-  private isOpen(source: ProbedSource, waitedMs: number): boolean {
-    const { attempts, successes, isRefused } = this.counts.get(source.f)!
-    const hasFaults = this.timeoutMs > 0
-    if (this.hasRunOut(source) || successes >= (hasFaults ? 1 : SUCCESSES_TO_WORK)) return false
-    if (waitedMs >= this.timeoutMs + OVERTIME_MS) return false
+  private isOpen(target: Target, waitedMs: number): boolean {
+    const { attempts, successes, isRefused } = target.counts
+    const { timeoutMs } = this.settings
+    const hasFaults = timeoutMs > 0
+    if (hasRunOut(target) || successes >= (hasFaults ? 1 : SUCCESSES_TO_WORK)) return false
+    if (waitedMs >= timeoutMs + OVERTIME_MS) return false
     const refusals = hasFaults ? ATTEMPTS.withFaults : ATTEMPTS.without
     const enough = isRefused ? refusals : successes + MIN_FAILED_ATTEMPTS
-    return waitedMs < this.timeoutMs || attempts < enough
+    return waitedMs < timeoutMs || attempts < enough
   }
 }

@@ -101,7 +101,7 @@ export const withCheck = (
       if (verdict.valid !== true || hasFailed || samples.length === 0) return verdict
       if (samples.some((sample) => canThrow(check, ...sample))) return verdict
       const reason = `"${name}": its check returned nothing, and threw for no wrong answer that schism tried; expected true or false`
-      return { valid: 'unknown', code: 'vacuous', reason, stats }
+      return { valid: 'unknown', code: 'check-cannot-fail', reason, stats }
     },
     create(toCondition(check)),
   )

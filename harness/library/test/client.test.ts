@@ -232,6 +232,15 @@ test('each client keeps its own cookies for each host, and begins with those of 
   expect(await call((app) => app.get('/login/ann'))).toBe('none')
 })
 
+test('a query or a read that returns nothing has passed, unless it has returned a verdict before', async () => {
+  const answers = [undefined, true, undefined]
+  const { query } = always(() => answers.shift())
+  const ask = () => query!(undefined as never)
+  expect([await ask(), await ask(), await ask()]).toEqual([true, true, undefined])
+  const client = await open(() => {}, { actions: { read: { run: () => {}, readOnly: true } } })
+  expect(await client.invoke({ f: 'read', value: 1 }, new AbortController().signal)).toBe(true)
+})
+
 test('a 64-bit ID keeps its digits', async () => {
   expect(await call((app) => app.get('/id'))).toEqual([
     '1234567890123456789',

@@ -215,7 +215,10 @@ class TestClients {
         : context.target.cluster?.nodes.find((one) => one.name === input)
       const aimed = node ? { ...context, target: { ...context.target, node } } : context
       const answer = await perform(`"${name}"`, aimed, isAction ? work : ask)
-      return this.check(name, input, requireJson(`"${name}"`, answer))
+      // A read that only asserts must not look like one that gets 404.
+      const isJudged = Object.values(invariants).some((one) => one.actions.includes(name))
+      const isSilent = answer === undefined && Object(action).readOnly === true && !isJudged
+      return this.check(name, input, requireJson(`"${name}"`, isSilent || answer))
     } catch (error) {
       if (!isAssertionError(error)) throw error
       return { [FAILED_ASSERTION]: describeAssertion(error) }

@@ -40,7 +40,7 @@ const defineChain = ({ steps, isRetried }: Shape) => {
       const items = context.calls.flatMap(({ action, result }) =>
         action === `step${from % (nth + 1)}` && result ? [result as Item] : [],
       )
-      if (items.length === 0) return null
+      if (items.length === 0 && way !== 'pick') return null
       const { id, text } = choosers[way](items, context)
       return { path: `/items/${id}`, expected: text, text: `text ${context.id}` }
     }

@@ -45,6 +45,9 @@ const refuseText = (): never => {
   throw new Error('it gets an object, and uses that as text or as a number; expected ({ id }) => …')
 }
 
+/** An input that picks from no items must wait until another call has created one. */
+class NothingToPick extends Error {}
+
 /** Returns a `Random` that gives the `fixed` values first, as far as they are possible, and notes all values in `choices`. */
 const trackChoices = (
   source: Random,
@@ -57,6 +60,7 @@ const trackChoices = (
     return value
   }
   const int = (from: number, to: number): number => choose(source.int(from, to), from, to)
+  const { pick, shuffle } = deriveFromInt(int)
   let seed: number | undefined
   return {
     get seed() {
@@ -65,7 +69,11 @@ const trackChoices = (
     },
     int,
     float: () => choose(source.float(), 0, 1 - Number.EPSILON, Number),
-    ...deriveFromInt(int),
+    shuffle,
+    pick: (items) => {
+      if (items.length === 0) throw new NothingToPick()
+      return pick(items)
+    },
     fork: (label) => trackChoices(source.fork(label), fixed, choices),
   }
 }
@@ -102,11 +110,12 @@ export class Inputs {
     return id
   }
 
-  /** Draws a new call. @throws UsageError if the input function throws */
-  draw(source: InputSource, id: number, chance: Random): Call {
+  /** Draws a new call. Undefined if its input has nothing to pick yet. @throws UsageError if the input function throws */
+  draw(source: InputSource, id: number, chance: Random): Call | undefined {
     try {
       return this.toCall(this.evaluate(source, id, [], this.calls, chance))
     } catch (error) {
+      if (error instanceof NothingToPick) return undefined
       throw new UsageError(`actions.${source.f}.input: ${messageOf(error)}`)
     }
   }
@@ -152,6 +161,10 @@ export class Inputs {
     const choices = { id, ...(random.length > 0 && { random }), ...omitUndefined({ after }) }
     this.made.set(id, { call, choices })
     return choices
+  }
+
+  hasReadCalls(call: Call): boolean {
+    return this.draws.get(call)?.hasReadCalls === true
   }
 
   private toCall(draw: Draw): Call {

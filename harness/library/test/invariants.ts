@@ -30,13 +30,15 @@ export type KeyOf<Input = never> = (input: Input) => unknown
 /** Without a check, the query itself returns true or false. */
 const checkAnswer: Check = (value) => value
 
-/** A query without a check has passed if it ends without throwing, as a test does. */
-const withVerdict =
-  <S, C>(query: Query<unknown, S, C>): Query<unknown, S, C> =>
-  async (app) => {
+/** A query without a check has passed if it ends without throwing, as a test does. Once it has returned true, it must go on to. */
+const withVerdict = <S, C>(query: Query<unknown, S, C>): Query<unknown, S, C> => {
+  let returnsVerdict = false
+  return async (app) => {
     const answer = await query(app)
-    return answer === undefined || answer
+    returnsVerdict ||= answer === true
+    return answer === undefined && !returnsVerdict ? true : answer
   }
+}
 
 const requireType = (place: string, found: unknown, ...types: readonly string[]): void => {
   if (types.includes(typeof found)) return
@@ -181,6 +183,7 @@ export const exactlyOnce = <Setup, Client, Input = never>(
   return {
     query: effects,
     actions: [action],
+    computesWithValues: keyOf !== undefined,
     settling: {
       holds: ({ completion }, calls) =>
         listMissingEffects(completion!.value, calls, keyed).length === 0,
@@ -206,6 +209,7 @@ export const idempotent = <Input = never>(action: string, keyOf?: KeyOf<Input>):
   const keyed = toKeyedAction('idempotent', action, keyOf)
   return {
     actions: [action],
+    computesWithValues: keyOf !== undefined,
     needsRetries: true,
     createChecker: (context) => createIdempotenceChecker(context, keyed),
   }
@@ -288,6 +292,7 @@ export const linearizable = <State, Call extends ModelCall>(
   }
   return {
     actions,
+    computesWithValues: true,
     createChecker: (context) =>
       createLinearizableActionsChecker(context, actions, adapted, isCompared),
   }

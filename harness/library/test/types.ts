@@ -99,6 +99,8 @@ export interface Invariant<Setup = unknown, Client = unknown> {
   readonly actions: readonly string[]
   /** The user's check of each answer of the query, or of each result of the action. */
   readonly condition?: Condition
+  /** Whether the user's model or key function gets the values of those actions. */
+  readonly computesWithValues?: boolean
   /** Set if clients must repeat some calls of those actions. */
   readonly needsRetries?: true
   /** Present if the query runs only at the end of a run, until the system has settled. */

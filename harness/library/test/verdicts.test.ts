@@ -3,6 +3,8 @@ import assert from 'node:assert'
 import { describe, expect, test } from 'vitest'
 import { unlimited } from '../../../checkers/core/checker.ts'
 import { History, type HistoryEvent } from '../../../checkers/core/history/history.ts'
+import { createActionsChecker } from '../../../checkers/data-types/invariants/actions.ts'
+import { FAILED_ASSERTION } from '../../../checkers/data-types/invariants/calls.ts'
 import { createRecoveryChecker } from '../../../checkers/run/recovery.ts'
 import { listWorkingActions } from '../../../checkers/run/stopped-actions.ts'
 import type { World } from '../../../workloads/testing/mutants/store.ts'
@@ -11,7 +13,14 @@ import { Refused } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
 import { OutcomeTally } from '../../judge/conclusions.ts'
 import { withSanitizedEvents } from '../../run/clean-records.ts'
-import { always, defineTest, eventually, exactlyOnce, type TestDefinition } from './index.ts'
+import {
+  always,
+  defineTest,
+  eventually,
+  exactlyOnce,
+  type InputContext,
+  type TestDefinition,
+} from './index.ts'
 import { catalog, failIfCalled, judge, NAME, run } from './testing/application.ts'
 
 const act = (): void => {}
@@ -80,14 +89,17 @@ describe('errors without a fault', () => {
   })
 })
 
-type Answer = (f: string, nowMs: number) => unknown
+type Answer = (f: string, nowMs: number, node: string) => unknown
 
 /** Runs a test whose calls go to `answer`, and returns its history too. */
 const play = async (fields: Partial<TestDefinition>, answer: Answer, hasFault = false) => {
   const events: HistoryEvent[] = []
   const actions = { put: failIfCalled, like: failIfCalled }
   const workload = defineTest({ compose: 'compose.yaml', settle: 2, actions, ...fields })
-  const log = withSanitizedEvents({ append: (event) => events.push(event), flush: act, close: act })
+  const log = withSanitizedEvents(
+    { append: (event) => events.push(event), flush: act, close: act },
+    workload,
+  )
   const noop = { held: true, summary: '' }
   const fault = { ...catalog.faults.get('kill')!, needs: [], heal: async () => {} }
   const effects = {
@@ -104,8 +116,8 @@ const play = async (fields: Partial<TestDefinition>, answer: Answer, hasFault = 
     request: { timeLimitS: 1, rate: 50, schedule: { episodes } },
     open:
       ({ now }) =>
-      async ({ f }) =>
-        (await answer(f, now())) ?? null,
+      async ({ f }, { node }) =>
+        (await answer(f, now(), node)) ?? null,
     onEvent: log.append,
   })
   const context = {
@@ -129,6 +141,10 @@ describe('an action or a query that stops working', () => {
   const works: Answer = () => true
   const refuses = stopping('put', new Refused('409'))
   const fails = stopping('put', new Error('500'))
+  const refusesAt =
+    (replica: string): Answer =>
+    (f, ms, node) =>
+      node !== replica || refuses(f, ms, node)
   const chance = random(1)
   const seldom: Answer = (f) =>
     f !== 'put' || chance.float() < 0.04 || Promise.reject(new Refused('no'))
@@ -152,13 +168,29 @@ describe('an action or a query that stops working', () => {
     ['a leaked lock', refuses, works, false],
     ['a client that never reconnects', fails, works, false],
     ['a query that never works again', stopping(NAME, new Error('500')), works, false],
+    ['a lock that one replica has leaked', refusesAt('n2'), works, false],
+    ['a new leader', refusesAt('n2'), refusesAt('n1'), true],
     ['a stock that sells out', refuses, refuses, true],
     ['an action that seldom succeeds', seldom, seldom, true],
-    ['a lock that expires', (f, ms) => ms > 40_000 || refuses(f, ms), undefined, true],
+    ['a lock that expires', (f, ms, node) => ms > 40_000 || refuses(f, ms, node), undefined, true],
     ['an error that needs no fault', fails, fails, 'stopped-working'],
     ['a refusal without a control', refuses, undefined, 'stopped-working'],
   ])('is judged by the same run without faults: %s', async (_, here, control, expected) => {
     expect(await judgeRecovery(here, control)).toBe(expected)
+  })
+
+  test('is no violation if its inputs come from calls before the faults', async () => {
+    const input = ({ calls }: InputContext) => calls[0]?.result ?? null
+    const actions = { put: { input, run: failIfCalled } }
+    expect(await judgeRecovery(refuses, works, { actions })).toBe('stopped-working')
+  })
+
+  test('fails the test by its assertions', async () => {
+    const { events } = await play({}, (_, ms) => ms < 1000 || { [FAILED_ASSERTION]: '1 == 2' })
+    const check = createActionsChecker({ actions: ['put', 'like'], writers: ['put', 'like'] })
+    expect(check(History.from(events), unlimited)).toMatchObject({
+      anomalies: [{ summary: 'put at the end of the run: 1 == 2' }],
+    })
   })
 
   test('may be refused for good if the test says so, but may not fail', async () => {
@@ -189,6 +221,18 @@ test('a check judges the true value of a secret, which the history masks', async
     expect(JSON.stringify(events)).not.toContain('marker')
     expect(check().valid).toBe(start === 'marker')
   }
+})
+
+test('a key function gets the true value of a field whose name sounds secret', async () => {
+  const effects: string[] = []
+  const input = ({ id }: InputContext) => ({ token: `MARKER-0123456789-${id}` })
+  const once = exactlyOnce('put', failIfCalled, ({ token }: { token: string }) =>
+    token.toLowerCase(),
+  )
+  const fields = { actions: { put: { input, run: failIfCalled } }, invariants: { [NAME]: once } }
+  const answer: Answer = (f) =>
+    f === NAME ? [...effects] : effects.push(`marker-0123456789-${effects.length + 1}`)
+  expect((await play(fields, answer)).check().valid).toBe(true)
 })
 
 test('a check that reads a variable of the actions has no verdict', async () => {

@@ -14,6 +14,8 @@ import type { Action, InputContext, TestDefinition } from './types.ts'
 /** The share of calls that repeat a recent one, for an action whose retries an invariant judges. */
 const RETRY_SHARE = 0.25
 const RECENT_CALLS = 4
+/** If so many actions in a row have nothing to pick, the clients wait for the next result. */
+const MAX_DRAWS = 200
 
 interface Source extends ProbedSource {
   readonly weight: number
@@ -54,7 +56,11 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
   const ends = sources.map((_, at) =>
     sources.slice(0, at + 1).reduce((sum, { weight }) => sum + weight, 0),
   )
-  const draw = ({ id: least, recent, unanswered }: DrawState): readonly [Call, DrawState] => {
+  const draw = ({
+    id: least,
+    recent,
+    unanswered,
+  }: DrawState): readonly [Call | undefined, DrawState] => {
     // The probe at the end of a run may follow the calls of a plan.
     const id = journal.inputs.findUnusedId(least)
     const random = seed.fork(String(id))
@@ -70,14 +76,20 @@ const generateCalls = (sources: readonly Source[], seed: Random, journal: Journa
       ? { f: source.f, value: null }
       : journal.inputs.draw(source, id, random)
     const oldest = earlier.at(-RECENT_CALLS)
-    const kept = source.isRetried ? [...recent.filter((one) => one !== oldest), call] : recent
+    const kept =
+      source.isRetried && call ? [...recent.filter((one) => one !== oldest), call] : recent
     return [call, { id: id + 1, recent: kept, unanswered }]
   }
   const from = (state: DrawState): Generator => ({
     step({ free: [thread], time }) {
       if (thread === undefined) return { kind: 'pending', next: this }
-      const [call, next] = draw(state)
-      return { kind: 'call', call, at: time, thread, next: from(next) }
+      let drawn = state
+      for (let tries = 0; tries < MAX_DRAWS; tries++) {
+        const [call, next] = draw(drawn)
+        if (call) return { kind: 'call', call, at: time, thread, next: from(next) }
+        drawn = next
+      }
+      return { kind: 'pending', next: this }
     },
     update(_, { type, f, process }) {
       const call = journal.latest.get(process)?.call
@@ -118,7 +130,12 @@ export const planTest = (
     final: () => generateFinalQueries(test, journal, settleMs, servers),
     probe: (timeoutMs) => {
       const actions = sources.filter(({ isQuery }) => !isQuery)
-      probe = new ActionProbe(actions, journal, random.fork('probe'), timeoutMs)
+      probe = new ActionProbe(journal, {
+        sources: actions,
+        replicas: servers,
+        random: random.fork('probe'),
+        timeoutMs,
+      })
       return probe
     },
     listSentTexts: () => journal.listSentTexts(),
