@@ -60,7 +60,7 @@ export const createRecoveryChecker = ({ isVirtualTime }: RecoveryOptions): Check
     if (probe !== undefined) {
       const whole =
         (isVirtualTime ? judgeGap(history, probe) : undefined) ?? judgeProbe(history, probe, last)
-      return whole.valid === false || last === undefined ? whole : (judgeActions(history) ?? whole)
+      return whole.valid === false ? whole : (judgeActions(history) ?? whole)
     }
     return last !== undefined && history.columns.time[last]! >= begunAt
       ? { valid: true }

@@ -3,6 +3,7 @@
 import { type Checker, combineValidity } from '../../checkers/core/checker.ts'
 import type { History } from '../../checkers/core/history/history.ts'
 import { explainNoSuccess } from '../../checkers/run/stats.ts'
+import { findObservations } from '../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { deriveConclusion, type Reason } from '../../results/outcome.ts'
 import type { FoundAnomaly, VerdictRecord } from '../../results/run.ts'
@@ -38,8 +39,10 @@ export const judgeHistory = (
   }
   const record = makeVerdictRecord(input, verdicts, stoppedBy)
   const judged = { ...record, events: history.length }
-  // A history without a successful operation passes trivially, so its verdict becomes unknown.
-  const why = record.valid === true ? explainNoSuccess(history) : undefined
+  // A history without a successful operation passes trivially, so its verdict becomes unknown. A small run of a test may have
+  // none, and still shows that the application has survived its faults.
+  const hasProbed = () => findObservations(history, 'action-probe').length > 0
+  const why = record.valid === true && !hasProbed() ? explainNoSuccess(history) : undefined
   if (why === undefined) return judged
   return withReasons({ ...judged, valid: 'unknown' }, [{ code: 'vacuous', message: why }])
 }

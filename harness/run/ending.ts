@@ -182,7 +182,7 @@ export class FinalPhase {
     const deadline = this.shouldWaitForRecovery
       ? this.silentSince + milliseconds(timeoutMs)
       : environment.clock.now() + milliseconds(SHORT_PROBE_MS)
-    const hasProbed = this.shouldWaitForRecovery && (await this.probeActions())
+    const hasProbed = (isScripted || this.shouldWaitForRecovery) && (await this.probeActions())
     return this.probe(needsWrite && !hasProbed ? 'write' : 'answer', deadline)
   }
 

@@ -200,6 +200,18 @@ describe('an action or a query that stops working', () => {
   })
 })
 
+test("the search's run without calls has a verdict", async () => {
+  const verdict = await runStore({
+    catalog,
+    workload: defineTest({ compose: 'compose.yaml', actions: { put: failIfCalled } }),
+    promise: 'invariants' as never,
+    time: 'virtual',
+    request: { timeLimitS: 1, schedule: { episodes: [], calls: [] } },
+    open: () => async () => true,
+  })
+  expect(verdict.outcome).toBe('valid')
+})
+
 test('an effect that never comes proves nothing if a part of the deployment has not run', async () => {
   const { events, check } = await play(
     { invariants: { [NAME]: eventually(failIfCalled) } },
