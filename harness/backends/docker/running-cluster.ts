@@ -102,8 +102,7 @@ export const assembleRunningCluster = (parts: ClusterParts): RunningCluster => {
   const exits = new ExitWatcher()
   const assertions = createAssertions(parts)
   const unsupervised = restrictToMembers(createProcesses(parts, exits, assertions), outside, system)
-  const supervision = createSupervision(parts, unsupervised, exits)
-  const processes = supervision.wrap(unsupervised)
+  const { supervision, processes } = supervise(parts, unsupervised, exits)
   const containers = [...parts.nodes, ...helpers]
   const ends = [...nodes, ...helpers]
   const members = ends.map(({ networkPid: pid, ...node }) => ({ ...node, pid }))
@@ -248,22 +247,18 @@ const createProcesses = (
   return assertions?.readBeforeStart(processes) ?? processes
 }
 
-const createSupervision = (
-  { nodes, helpers }: ClusterParts,
-  processes: Processes,
-  exits: ExitWatcher,
-) =>
-  new Supervision(
-    realClock('without polling'),
-    [...nodes, ...helpers].map((node) => {
-      const isHelper = helpers.includes(node)
-      const start = () =>
-        isHelper
-          ? exits.whileStarting(node, () => restartContainer(node))
-          : processes.start([node.name])
-      return { ...node.lifetime, name: node.name, isHelper, start }
-    }),
-  )
+const supervise = ({ nodes, helpers }: ClusterParts, processes: Processes, exits: ExitWatcher) => {
+  const containers = [...nodes, ...helpers].map((node) => {
+    const isHelper = helpers.includes(node)
+    const start = () =>
+      isHelper
+        ? exits.whileStarting(node, () => restartContainer(node))
+        : processes.start([node.name])
+    return { ...node.lifetime, name: node.name, isHelper, start }
+  })
+  const supervision = new Supervision(realClock('without polling'), containers)
+  return { supervision, processes: supervision.wrap(processes) }
+}
 
 const createOutputReaders = (
   nodes: readonly DockerNode[],
