@@ -357,13 +357,21 @@ export const readSkippedEpisodes = (history: History): readonly SkippedEpisode[]
     return [{ episode: record.episode, fault: f, reason: String(record.reason) }]
   })
 
-/** All observations of a history with their times in ns. O(events). */
-export const readObservations = (
-  history: History,
-): readonly (Observation & { readonly time: number })[] =>
-  [...history.nemesis()].flatMap((event) =>
-    event.f === 'observe' ? [{ ...(event.value as Observation), time: event.time }] : [],
-  )
+type Observations = readonly (Observation & { readonly time: number })[]
+
+/** Dozens of rules ask each history for its observations. */
+const observations = new WeakMap<History, Observations>()
+
+/** All observations of a history with their times in ns. O(events) for the first call. */
+export const readObservations = (history: History): Observations => {
+  const found =
+    observations.get(history) ??
+    [...history.nemesis()].flatMap((event) =>
+      event.f === 'observe' ? [{ ...(event.value as Observation), time: event.time }] : [],
+    )
+  observations.set(history, found)
+  return found
+}
 
 /** The observations of one kind. O(events). */
 export const findObservations = <Kind extends Observation['kind']>(

@@ -17,9 +17,9 @@ import {
 
 const schema = readFileSync(join(import.meta.dirname, 'testing', 'junit.xsd'), 'utf8')
 
-const errorsOf = async (contents: string): Promise<readonly string[]> => {
+const errorsOf = async (...documents: readonly string[]): Promise<readonly string[]> => {
   const { errors } = await validateXML({
-    xml: [{ fileName: 'junit.xml', contents }],
+    xml: documents.map((contents, nth) => ({ fileName: `junit-${nth}.xml`, contents })),
     schema: [schema],
     maxMemoryPages: memoryPages.GiB,
   })
@@ -106,12 +106,8 @@ describe('a JUnit file', () => {
   })
 
   test('is well-formed and passes the schema for any text', async () => {
-    await fc.assert(
-      fc.asyncProperty(anyRecord, async (record) => {
-        expect(await errorsOf(junit(record))).toEqual([])
-      }),
-      { numRuns: 12 },
-    )
+    // One call, because the validator takes long to start.
+    expect(await errorsOf(...fc.sample(anyRecord, 12).map((record) => junit(record)))).toEqual([])
   })
 
   test('stays within its size limit, keeps the worst cases, and counts the omitted ones', () => {

@@ -21,9 +21,7 @@ import { commandIn } from '../../testing/command.ts'
 const root = mkdtempSync(join(tmpdir(), 'schism-received-'))
 afterAll(() => rmSync(root, { recursive: true }))
 const finding = join(import.meta.dirname, '../../../corpus/findings/raft/RA3')
-const RAFT = JSON.stringify(
-  join(import.meta.dirname, '../../../dist/packed/systems/reference/raft/index.js'),
-)
+const STORE = JSON.stringify(join(import.meta.dirname, '../../testing/simulated-store.mjs'))
 const stored = join(root, 'results/runs/latest')
 
 await commandIn({ cwd: root })(
@@ -185,7 +183,7 @@ describe('code named in an untrusted run or finding', () => {
 
 test('a run of a user system replays directly in its own project, and elsewhere only with the printed command', async () => {
   const [own, other] = [makeProject({ isIsolated: false }), makeProject()]
-  for (const { write } of [own, other]) write('mine.mjs', `export { default } from ${RAFT}`)
+  for (const { write } of [own, other]) write('mine.mjs', `export { default } from ${STORE}`)
   await own.schism('test ./mine.mjs --backend sim --time-limit 3 --rate 30 --seed 1')
   const same = { exitCode: 0, stdout: expect.stringContaining('gave the recorded history') }
   expect(await own.schism('replay latest')).toMatchObject(same)
@@ -203,8 +201,8 @@ test('a run of a user system replays directly in its own project, and elsewhere 
 
 test("a tampered text option of the user's system needs trust, like code", async () => {
   const { schism, write, edit, read } = makeProject({ isIsolated: false })
-  const options = "{ ...raft.options, flags: { type: 'text', summary: 'a', default: 'none' } }"
-  write('mine.mjs', `import raft from ${RAFT}\nexport default { ...raft, options: ${options} }`)
+  const options = "{ ...store.options, flags: { type: 'text', summary: 'a', default: 'none' } }"
+  write('mine.mjs', `import store from ${STORE}\nexport default { ...store, options: ${options} }`)
   await schism('test ./mine.mjs --backend sim --time-limit 3 --rate 30 -o flags=own')
   expect((await schism('replay latest')).exitCode).toBe(0)
   const file = 'results/runs/latest/run.json'
@@ -215,11 +213,9 @@ test("a tampered text option of the user's system needs trust, like code", async
 
 test("a tampered text option of the user's workload needs trust, even if run.json renames the workload", async () => {
   const { schism, write, edit, read } = makeProject({ isIsolated: false })
-  const register = JSON.stringify(
-    join(import.meta.dirname, '../../../dist/packed/workloads/register.js'),
-  )
+  const base = "import { loadWorkload } from 'schism/workloads'\nconst base = await loadWorkload('register')"
   const options = "{ ...base.options, token: { type: 'text', summary: 'a', default: 'none' } }"
-  write('mine.mjs', `import base from ${register}\nexport default { ...base, options: ${options} }`)
+  write('mine.mjs', `${base}\nexport default { ...base, options: ${options} }`)
   await schism('test raft --backend sim -w ./mine.mjs --time-limit 3 --rate 30 -o token=Mark-55abc')
   const file = 'results/runs/latest/run.json'
   expect(read(file)).not.toContain('Mark-55abc')

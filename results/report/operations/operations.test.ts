@@ -84,6 +84,8 @@ const histories = fc
   })
 
 describe('operation encoding', () => {
+  const longRun = sampleRun('register', { seconds: 10, rate: 4000 })
+
   test('round-trips generated histories', () => {
     fc.assert(
       fc.property(histories, (history) => {
@@ -94,7 +96,7 @@ describe('operation encoding', () => {
   })
 
   test('round-trips a history that spans several blocks', () => {
-    const { history } = sampleRun('register', { seconds: 10, rate: 4000 })
+    const { history } = longRun
     const blocks = [...operationBlocks(history)]
     expect(blocks.length).toBeGreaterThan(1)
     const operations = roundTripOperations(history)
@@ -175,7 +177,7 @@ describe('operation encoding', () => {
   })
 
   test('decodes the first block without the later ones', () => {
-    const { history } = sampleRun('register', { seconds: 10, rate: 4000 })
+    const { history } = longRun
     const [first] = operationBlocks(history)
     const operations = new Operations(decodeOperations([first!]))
     expect(facts(operations)).toEqual(expected(history).slice(0, operations.length))
