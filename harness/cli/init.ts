@@ -23,6 +23,12 @@ const positional = {
 } as const
 
 const options = {
+  compose: {
+    type: 'text',
+    repeats: 'words',
+    summary: 'compose file or Kubernetes manifests to write a test of; repeatable',
+    usually: 'the compose file of this folder',
+  },
   language: {
     type: 'choice',
     choices: Object.keys(starterLanguages),
@@ -52,7 +58,10 @@ async function init(
   const asked = args.language as keyof typeof starterLanguages | undefined
   if (asked !== undefined && start !== 'program')
     throw new UsageError('--language: only works with "init program"')
-  const composeFiles = args.start === undefined ? findComposeFiles(process.cwd()) : []
+  if (args.compose.length > 0 && args.start !== undefined)
+    throw new UsageError(`--compose: found "init ${start}", expected plain "init"`)
+  const composeFiles =
+    args.compose.length > 0 || args.start ? args.compose : findComposeFiles(process.cwd())
   if (composeFiles.length > 0) return initTest(composeFiles, args)
   const language = start === 'program' ? starterLanguages[asked ?? 'javascript'] : undefined
   const names = writeTemplate(start, process.cwd(), language?.file)

@@ -1,8 +1,8 @@
 /** `schism init` in a project with a compose file, and the services that a test file chooses by default. */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { buildTopology } from '../run/schedule/topology.ts'
 import { commandIn } from '../testing/command.ts'
@@ -25,7 +25,10 @@ const COMPOSE = `services:
 
 const createProject = (files: Readonly<Record<string, string>>) => {
   const cwd = mkdtempSync(join(root, 'shop-'))
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text)
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(cwd, name)), { recursive: true })
+    writeFileSync(join(cwd, name), text)
+  }
   return { cwd, schism: commandIn({ cwd }) }
 }
 
@@ -153,4 +156,20 @@ test('a Helm chart gets the command that renders it', async () => {
       exitCode: 254,
       stderr: expect.stringContaining('helm template app . > manifests.yaml'),
     })
+})
+
+test('init finds a compose file with another name or in a folder, and asks if there are several', async () => {
+  const ports = (port: number) => `{ image: '$IMAGE', ports: ['${port}:${port}'] }`
+  const compose = `services:\n  shop-worker: ${ports(3030)}\n  shop-web: ${ports(3000)}`
+  const files = { 'docker/compose.yml': compose, '.env': 'IMAGE=shop', 'other.yml': 'a: 1' }
+  const one = createProject(files)
+  await one.schism('init')
+  const test = join(one.cwd, 'app.schism.js')
+  expect(readFileSync(test, 'utf8')).toContain("'docker/compose.yml',\n  envFiles: ['.env']")
+  expect((await describeMembers(test)).serving).toEqual(['shop-web'])
+  const { schism } = createProject({ ...files, 'basic.yml': compose })
+  expect((await schism('init')).stderr).toMatch(
+    /basic.yml, docker\/compose.yml; expected --compose/,
+  )
+  expect((await schism('init', '--compose', 'basic.yml')).exitCode).toBe(0)
 })

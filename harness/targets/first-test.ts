@@ -1,6 +1,6 @@
 /** Writes the first test of a project with a compose file, for `schism init`. It runs as it is, and says what to fill in. */
-import { existsSync, writeFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
 import { UsageError } from '../base/errors.ts'
 import { ComposeProject } from './compose/read.ts'
 import { findEntryService, guessJobs, listByRole } from './compose/roles.ts'
@@ -19,28 +19,58 @@ export interface ScaffoldedTest {
 }
 
 /**
- * The compose file in a folder, followed by its override file if it has one. Empty if there is none.
- * @throws UsageError if the folder is a Helm chart instead
+ * The compose file of a project, followed by its override file if it has one. Empty if there is none.
+ * @throws UsageError if the folder is a Helm chart instead, or if it has several compose files and none with a usual name
  */
 export const findComposeFiles = (folder: string): readonly string[] => {
   const exists = (name: string): boolean => existsSync(join(folder, name))
-  const main = COMPOSE_FILES.find(exists)
-  if (main === undefined) refuseChart(relative('.', folder) || '.')
-  return main === undefined ? [] : [main, main.replace('.y', '.override.y')].filter(exists)
+  const main = COMPOSE_FILES.find(exists) ?? findUnusualFile(folder)
+  return main === undefined ? [] : [main, main.replace(/\.ya?ml$/, '.override$&')].filter(exists)
 }
+
+/** Looks for a compose file with another name, or in a folder such as `docker/`. */
+const findUnusualFile = (folder: string): string | undefined => {
+  refuseChart(relative('.', folder) || '.')
+  const entries = readdirSync(folder, { withFileTypes: true }).filter(({ name }) => name[0] !== '.')
+  const found = entries.flatMap((entry) => {
+    const { name } = entry
+    if (entry.isDirectory())
+      return COMPOSE_FILES.map((file) => `${name}/${file}`).filter((file) =>
+        existsSync(join(folder, file)),
+      )
+    const isYaml = entry.isFile() && /(?<!\.override)\.ya?ml$/.test(name)
+    return isYaml && /^services:/m.test(readFileSync(join(folder, name), 'utf8')) ? [name] : []
+  })
+  if (found.length > 1)
+    throw new UsageError(
+      `found the compose files ${found.join(', ')}; expected --compose with one of them`,
+    )
+  return found[0]
+}
+
+/** Docker Compose reads only the `.env` beside its file, so a project that has it elsewhere passes `--env-file`. */
+const findEnvFiles = (folder: string, compose: string): readonly string[] =>
+  existsSync(join(folder, '.env')) && !existsSync(join(folder, dirname(compose), '.env'))
+    ? ['.env']
+    : []
 
 const formatList = (names: readonly string[]): string =>
   `[${names.map((name) => `'${name}'`).join(', ')}]`
 
+const formatFiles = (files: readonly string[], envFiles: readonly string[]): string =>
+  `compose: ${files.length === 1 ? `'${files[0]}'` : formatList(files)},` +
+  (envFiles.length === 0 ? '' : `\n  envFiles: ${formatList(envFiles)},`)
+
 const formatTest = (
   files: readonly string[],
+  envFiles: readonly string[],
   { applications, databases, jobs }: Omit<ScaffoldedTest, 'file'>,
   front: { readonly service: string; readonly port: number },
 ): string => `// A test of this project. Run it with "npx schism test". The guide: node_modules/schism/docs/guides/applications.md
 import { conserved, defineTest, eventually, exactlyOnce, idempotent } from 'schism/test'
 
 export default defineTest({
-  compose: ${files.length === 1 ? `'${files[0]}'` : formatList(files)},
+  ${formatFiles(files, envFiles)}
   // schism kills and pauses these services, and cuts and delays the links between all.${
     databases.length === 0
       ? ''
@@ -79,10 +109,12 @@ export default defineTest({
 export const scaffoldTest = (folder: string, files: readonly string[]): ScaffoldedTest => {
   if (existsSync(join(folder, TEST_FILE)))
     throw new UsageError(`already in this folder: ${TEST_FILE}; nothing was written`)
-  const project = new ComposeProject(
-    files.map((name) => (folder === process.cwd() ? name : join(folder, name))),
-    { shell: process.env },
-  )
+  const locate = (name: string): string => (folder === process.cwd() ? name : join(folder, name))
+  const envFiles = findEnvFiles(folder, files[0]!)
+  const project = new ComposeProject(files.map(locate), {
+    shell: process.env,
+    envFiles: envFiles.map(locate),
+  })
   const jobs = guessJobs(project)
   const applications = listByRole(project, 'application').filter((name) => !jobs.includes(name))
   const databases = listByRole(project, 'database').filter((name) => !jobs.includes(name))
@@ -95,7 +127,7 @@ export const scaffoldTest = (folder: string, files: readonly string[]): Scaffold
   const front = { service, port: listTcpPorts(project, service)[0]! }
   writeFileSync(
     join(folder, TEST_FILE),
-    formatTest(files, { applications, databases, jobs }, front),
+    formatTest(files, envFiles, { applications, databases, jobs }, front),
   )
   return { file: TEST_FILE, applications, databases, jobs }
 }
