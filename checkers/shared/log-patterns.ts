@@ -110,10 +110,13 @@ const CLIENT_DISCONNECT = /^(BrokenPipeError|ConnectionResetError|ConnectionAbor
  */
 const MAX_TRAILING_LINES = 3
 
+/** A frame of a stack trace of Node, the JVM or .NET. */
+const STACK_FRAME = /^\s+(at |\.\.\. \d+ )/
+
 /**
  * Returns the first fatal error in the output of one process or, if there is none, the last non-fatal error. The first is
  * preferred because later errors are usually its consequences. O(lines × patterns).
- * @param hasEnded whether the process has ended; if so, its last line is the fallback
+ * @param hasEnded whether the process has ended; if so, its last line before a stack trace is the fallback
  */
 export const findLoggedError = (
   output: readonly string[],
@@ -144,7 +147,7 @@ export const findLoggedError = (
   }
   const cause =
     fatal.find((text) => !CLIENT_DISCONNECT.test(text)) ?? (hasEnded ? fatal[0] : undefined)
-  const text = cause ?? (hasEnded ? lines.at(-1) : other)
+  const text = cause ?? (hasEnded ? lines.findLast((line) => !STACK_FRAME.test(line)) : other)
   return text === undefined ? undefined : { logLine: quote(text), isFatal: cause !== undefined }
 }
 
