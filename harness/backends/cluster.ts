@@ -130,8 +130,11 @@ export interface RunningCluster extends Cluster {
   readLink?(link: Link): Promise<LinkUse>
   /** Adds observations to the history that are only available at the end of the run. */
   finish?(observe: (observation: Observation) => void): Promise<void>
-  /** Makes `saveLogs` keep only these texts of the traffic and the disk writes that it cannot decode, and so cannot mask. */
-  restrictCapture?(visible: readonly string[]): void
+  /**
+   * Decodes the captured traffic and disk writes, and adds them to the logs in the folder. It also works after `down`.
+   * @param visible of what it cannot decode, and so cannot mask, it keeps only these texts
+   */
+  saveTraffic?(folder: string, visible?: readonly string[]): Promise<void>
   /** Writes `<node>.log` for each node into the folder: all output, with timestamps, across restarts. */
   saveLogs(folder: string): Promise<void>
   /** Restarts all nodes as a new cluster, with empty data. Absent if nodes have state outside their data folders. */

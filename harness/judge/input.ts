@@ -36,6 +36,8 @@ export interface JudgeInput extends ReadOptions {
   readonly withActivity?: boolean
   /** If true, the check does not update the run's verdict and report files. */
   readonly isReadOnly?: boolean
+  /** If true, only the verdict is saved, because a later call makes the report page. */
+  readonly withoutPage?: boolean
   /** An existing verdict. If set, the checkers are skipped and only the report is made. */
   readonly verdict?: VerdictRecord
 }

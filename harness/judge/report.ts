@@ -37,7 +37,7 @@ if (!isMainThread) inheritColours()
  * history from another tool has no folder for them. A write error is added to the verdict's reasons.
  */
 export const reportVerdict = async (
-  { path, choice, withActivity }: JudgeInput,
+  { path, choice, withActivity, withoutPage }: JudgeInput,
   judged: VerdictRecord,
   history: History,
   { reportMode, isStored }: ReportOptions,
@@ -45,7 +45,7 @@ export const reportVerdict = async (
   const found = choice === undefined ? await findRun(path) : undefined
   if (found === undefined) return { verdict: judged, report: reportForeignHistory(judged, history) }
   const { folder, run } = found
-  const needsPage = reportMode === 'report' || judged.outcome !== 'valid'
+  const needsPage = !withoutPage && (reportMode === 'report' || judged.outcome !== 'valid')
   let evidence: Evidence | undefined
   let verdict = judged
   let reportPath: string | undefined

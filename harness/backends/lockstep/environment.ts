@@ -132,7 +132,11 @@ const stopAt = (ns: number, stopping: Stopping): void => {
   const visit = async (): Promise<void> => {
     clock.companion = undefined
     const nodes = await supervisor.release()
-    const nextNs = await stop.visit({ nodes, saveLogs: (folder) => cluster.saveLogs(folder) })
+    const saveLogs = async (folder: string): Promise<void> => {
+      await cluster.saveLogs(folder)
+      await cluster.saveTraffic?.(folder)
+    }
+    const nextNs = await stop.visit({ nodes, saveLogs })
     signal.throwIfAborted()
     clock.companion = supervisor
     if (nextNs !== undefined) stopAt(nextNs, stopping)

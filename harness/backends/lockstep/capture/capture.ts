@@ -46,7 +46,6 @@ export class Capture {
   private readonly diskCalls: DiskCall[] = []
   private bytes = 0
   private fullAt: number | undefined
-  private visible: readonly string[] | undefined
 
   constructor(private readonly supervisor: Pick<Supervisor, 'send' | 'listen' | 'startDate'>) {
     supervisor.send('capture_packets', {})
@@ -59,18 +58,9 @@ export class Capture {
     this.supervisor.send('capture_disk', { node })
   }
 
-  /** Makes the cluster save the capture with its logs. @param names the nodes in the order of their indexes */
+  /** Lets the cluster save the capture. @param names the nodes in the order of their indexes */
   attach(cluster: RunningCluster, names: readonly string[]): RunningCluster {
-    return {
-      ...cluster,
-      restrictCapture: (visible) => {
-        this.visible = visible
-      },
-      saveLogs: async (folder) => {
-        await cluster.saveLogs(folder)
-        await this.save(folder, names)
-      },
-    }
+    return { ...cluster, saveTraffic: (folder, visible) => this.save(folder, names, visible) }
   }
 
   private keep<T extends Packet | DiskCall>(list: T[], event: T): void {
@@ -80,13 +70,17 @@ export class Capture {
     else list.push({ ...event, bytes: Buffer.from(event.bytes) })
   }
 
-  private async save(folder: string, names: readonly string[]): Promise<void> {
+  private async save(
+    folder: string,
+    names: readonly string[],
+    visible?: readonly string[],
+  ): Promise<void> {
     await mkdir(folder, { recursive: true })
-    const { described = [], pcap, failure } = await this.decode()
+    const { described = [], pcap, failure } = await this.decode(visible)
     const path = join(folder, MESSAGE_LOG)
     // schism routes the messages of a Maelstrom program itself, and has already logged them.
     const routed = existsSync(path) ? (await readFile(path, 'utf8')).split(/(?<=\n)/) : []
-    const filter = this.visible && createTextFilter(this.visible)
+    const filter = visible && createTextFilter(visible)
     const lines = [
       ...routed,
       ...described.map(({ packet, text }) => formatPacket(packet, text, names)),
@@ -105,7 +99,9 @@ export class Capture {
   }
 
   /** Traffic that could not be decoded is left out, because some secrets are found only by decoding. */
-  private async decode(): Promise<Partial<DecodedTraffic> & { readonly failure?: string }> {
+  private async decode(
+    visible?: readonly string[],
+  ): Promise<Partial<DecodedTraffic> & { readonly failure?: string }> {
     if (this.packets.length === 0) return {}
     const file = new URL('./decode-worker.js', import.meta.url)
     const captured = Math.min(this.bytes, MAX_BYTES)
@@ -114,10 +110,7 @@ export class Capture {
     const signal = AbortSignal.timeout(DECODE_MS)
     const startS = this.supervisor.startDate.getTime() / 1000
     try {
-      return await pool.run(
-        { masked: maskPackets(this.packets), startS, visible: this.visible },
-        { signal },
-      )
+      return await pool.run({ masked: maskPackets(this.packets), startS, visible }, { signal })
     } catch (error) {
       const isOutOfMemory = Object(error).code === 'ERR_WORKER_OUT_OF_MEMORY'
       if (!isOutOfMemory && !signal.aborted) throw error

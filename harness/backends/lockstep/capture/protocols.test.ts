@@ -213,7 +213,7 @@ describe('a capture', () => {
         if (event === 'packet') for (const part of parts) hear(toPacket(part), 1e9)
       }
       const capture = new Capture({ send: () => {}, listen, startDate: new Date(0) } as never)
-      await capture.attach({ saveLogs: async () => {} } as never, ['a', 'b']).saveLogs(folder)
+      await capture.attach({} as never, ['a', 'b']).saveTraffic!(folder)
       const log = readFileSync(join(folder, MESSAGE_LOG), 'utf8')
       return { log, hasPcap: existsSync(join(folder, PCAP_FILE)) }
     })
