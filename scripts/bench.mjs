@@ -9,4 +9,6 @@ if (name === undefined || !existsSync(file)) {
   console.error(`npm run bench -- NAME: no benchmark is called ${name}; see bench/`)
   process.exit(254)
 }
+// The date can change the course of a run on virtual time.
+process.env.SCHISM_START_DATE ??= '2030-01-01'
 await import(file)

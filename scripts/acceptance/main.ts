@@ -59,6 +59,9 @@ if (request.help) {
   process.exit(0)
 }
 
+// The date can change the course of a run on virtual time.
+process.env.SCHISM_START_DATE ??= '2030-01-01'
+
 const { parts, jobs, limitMs } = request
 const engine = digestEngine()
 const readAll = () => parts.flatMap((part) => readStatuses(part, engine))

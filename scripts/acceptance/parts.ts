@@ -8,6 +8,7 @@ import { defineOtherProjects } from './other-projects.ts'
 import { otherSuites } from './other-suites.ts'
 import type { Part } from './part.ts'
 import { plantedBugs } from './planted-bugs.ts'
+import { realApplications } from './real-applications.ts'
 import { shop } from './shop.ts'
 import { listTestChecks } from './tests.ts'
 
@@ -30,6 +31,7 @@ export const listParts = async (): Promise<readonly Part[]> => [
   otherSuites,
   arm64,
   shop,
+  realApplications,
   plantedBugs('planted-bugs'),
   plantedBugs('blind-bugs'),
 ]
