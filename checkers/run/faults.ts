@@ -1,14 +1,9 @@
 /** Checks that the planned faults took effect. If one did not, the run is no evidence that the system tolerates it. */
 import type { Checker } from '../core/checker.ts'
 import type { History } from '../core/history/history.ts'
-import {
-  type Episode,
-  formatEpisodeName,
-  readEpisodes,
-  readSkippedEpisodes,
-  readUnnoticedEpisodes,
-} from '../shared/fault-events.ts'
+import { type Episode, formatEpisodeName, readEpisodes } from '../shared/fault-events.ts'
 import { pluralize } from '../shared/format.ts'
+import { readSkippedEpisodes, readUnnoticedEpisodes } from '../shared/idle-episodes.ts'
 
 export interface PlannedFaults {
   /** The number of episodes in the schedule. */

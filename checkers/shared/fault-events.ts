@@ -242,6 +242,8 @@ export type Observation =
       /** Its verdicts in the process of the actions, where it sees their variables. */
       readonly right: readonly number[]
       readonly wrong: readonly number[]
+      /** Its query has returned nothing, and has passed on all the wrong answers that schism tried. */
+      readonly cannotFail?: true
       /** Present if the history masks secrets: why each true answer is wrong, or null if it is right. */
       readonly unmasked?: readonly (readonly [operation: number, problem: string | null])[]
     }
@@ -249,8 +251,12 @@ export type Observation =
   | { readonly kind: 'action-probe'; readonly actions: readonly ProbedAction[] }
   /** The same run without its faults has ended, and these actions and queries worked then. */
   | { readonly kind: 'control'; readonly working: readonly string[] }
-  /** The parts of the user's deployment that schism does not run. */
-  | { readonly kind: 'omitted'; readonly parts: readonly string[] }
+  /** A job of the deployment has a schedule. With `ended`, one of its runs has just ended. */
+  | {
+      readonly kind: 'scheduled-job'
+      readonly node: string
+      readonly ended?: { readonly hasSucceeded: boolean; readonly upMs: number }
+    }
   /** A Maelstrom program printed something that is not a valid message. */
   | { readonly kind: 'protocol-error'; readonly node: string; readonly message: string }
   /** The system did not recover, and the log of a node that still runs has this error. */
@@ -341,22 +347,6 @@ export const readEpisodes = (history: History): readonly Episode[] => {
   return [...byNumber.values()]
 }
 
-/** An episode that was never injected, because its trigger did not occur. */
-export interface SkippedEpisode {
-  readonly episode: number
-  readonly fault: string
-  readonly reason: string
-}
-
-/** All episodes of a history that were planned and never began. O(events). */
-export const readSkippedEpisodes = (history: History): readonly SkippedEpisode[] =>
-  [...history.nemesis()].flatMap(({ f, value }) => {
-    const record = value as FaultRecord | Observation
-    if (typeof record !== 'object' || record === null || 'kind' in record) return []
-    if (record.phase !== 'skipped') return []
-    return [{ episode: record.episode, fault: f, reason: String(record.reason) }]
-  })
-
 type Observations = readonly (Observation & { readonly time: number })[]
 
 /** Dozens of rules ask each history for its observations. */
@@ -379,22 +369,6 @@ export const findObservations = <Kind extends Observation['kind']>(
   kind: Kind,
 ): readonly TimedObservation<Kind>[] =>
   readObservations(history).filter((one): one is TimedObservation<Kind> => one.kind === kind)
-
-/**
- * Returns the fault episodes that the system could not notice, as a map from episode number to the explanation. O(events).
- * @param which `unfired`: only those that never fired
- */
-export const readUnnoticedEpisodes = (
-  history: History,
-  which: 'all' | 'unfired' = 'all',
-): ReadonlyMap<number, string> =>
-  new Map(
-    findObservations(history, 'warning').flatMap(({ unnoticedEpisode, hasNotFired, message }) =>
-      unnoticedEpisode === undefined || (which === 'unfired' && !hasNotFired)
-        ? []
-        : [[unnoticedEpisode, message] as const],
-    ),
-  )
 
 /** Returns the name that reports use for a fault episode, such as `kill #1` for the first episode of a run. */
 export const formatEpisodeName = ({

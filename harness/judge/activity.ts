@@ -8,8 +8,8 @@ import {
   type Json,
   readEpisodes,
   readObservations,
-  readUnnoticedEpisodes,
 } from '../../checkers/shared/fault-events.ts'
+import { readUnnoticedEpisodes } from '../../checkers/shared/idle-episodes.ts'
 import type { ExpectedAssertion } from '../../results/assertions.ts'
 import { backendTraits } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'

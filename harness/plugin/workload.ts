@@ -45,7 +45,7 @@ export interface Plan<C extends Call = Call> {
   /** For a user's application: the texts that its clients have sent. A report shows only these of traffic that it cannot mask. */
   listSentTexts?(): readonly string[]
   /** Returns what the history should record when all calls have ended. */
-  conclude?(): readonly Observation[]
+  conclude?(): Promise<readonly Observation[]>
   /** The checkers, keyed by their names in the verdict. */
   readonly checkers: Readonly<Record<string, Checker<C>>>
 }

@@ -4,7 +4,8 @@
  */
 import { z } from 'zod'
 import type { History } from '../../checkers/core/history/history.ts'
-import { readEpisodes, readSkippedEpisodes } from '../../checkers/shared/fault-events.ts'
+import { readEpisodes } from '../../checkers/shared/fault-events.ts'
+import { readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
 import { omitUndefined } from '../defined.ts'
 import { measureHistory } from '../report/measure.ts'
 import { readRunEvents } from '../report/run-events.ts'

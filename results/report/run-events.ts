@@ -8,8 +8,8 @@ import {
   type Json,
   readEpisodes,
   readObservations,
-  readSkippedEpisodes,
 } from '../../checkers/shared/fault-events.ts'
+import { readSkippedEpisodes } from '../../checkers/shared/idle-episodes.ts'
 import { formatSeconds, formatValue, pluralize, printableLine } from './text.ts'
 
 /** One fault as reports show it. Texts are printable lines; times are ns since the run began. */

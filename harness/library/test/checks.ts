@@ -7,13 +7,30 @@ import type { CheckContext, Condition } from '../../../checkers/data-types/invar
 import { findObservations } from '../../../checkers/shared/fault-events.ts'
 import { messageOf } from '../../base/errors.ts'
 import { describeErrorLocation } from '../../base/source-places.ts'
-import { describeAssertion, isAssertionError, isLanguageError } from './client.ts'
 
 /**
  * Judges the answer to a query: it returns true or false, or throws. It must not be async and must not do I/O, because
  * `schism check` runs it again on the recorded history. For the same reason, it cannot use variables that actions change.
  */
 export type Check<Value = unknown> = (value: Value, context: CheckContext) => unknown
+
+/** Whether the error comes from `node:assert`, from Chai's or Vitest's `expect`, or from Jest's. */
+export const isAssertionError = (error: unknown): boolean =>
+  error instanceof Error && (error.name === 'AssertionError' || 'matcherResult' in error)
+
+/** JavaScript throws these by itself, so they rather show a mistake in the test than its verdict. */
+export const isLanguageError = (error: unknown): boolean =>
+  [TypeError, ReferenceError, SyntaxError].some((type) => error instanceof type)
+
+/** Node's own message for a comparison, such as "2002 == 2000", does not say which side was expected. */
+export const describeAssertion = (error: unknown): string => {
+  const { generatedMessage, operator, actual, expected } = Object(error)
+  const isEquality =
+    generatedMessage && /^(==|(deep|strict|deepStrict)Equal)$/.test(operator) && expected !== true
+  return isEquality
+    ? `expected ${quoteValue(expected)}, found ${quoteValue(actual)}`
+    : messageOf(error) || 'an assertion failed'
+}
 
 /** @param onSilence is called if the check returns nothing */
 export const toCondition =
@@ -42,7 +59,7 @@ export const toCondition =
 const CHANGED_PARTS = 20
 
 /** Yields copies of a JSON value in which one part is different. */
-function* listVariants(value: unknown): Generator<unknown> {
+export function* listVariants(value: unknown): Generator<unknown> {
   yield* [null, -1, 0, 1e9, '', 'other', true, false, [], [0, 0], {}]
   if (typeof value === 'number') yield* [value - 1, value + 1]
   if (Array.isArray(value)) {
@@ -96,6 +113,10 @@ export const withCheck = (
       if (isShared) {
         const reason = `"${name}": its check reads variables that the actions change, so it gives another result on the history`
         return { valid: 'unknown', code: 'shared-state', reason, stats }
+      }
+      if (checked?.cannotFail && verdict.valid === true) {
+        const reason = `"${name}": its query returned nothing, and threw for no wrong answer that schism tried; expected true or false`
+        return { valid: 'unknown', code: 'check-cannot-fail', reason, stats }
       }
       const samples = [...silences.slice(0, 2), ...silences.slice(-2)]
       if (verdict.valid !== true || hasFailed || samples.length === 0) return verdict

@@ -9,6 +9,7 @@ import { BrokenClient } from '../../base/errors.ts'
 import type { Target } from '../../plugin/protocol.ts'
 import { outcomeOfError } from '../../run/outcomes.ts'
 import { type App, always, defineTest, type TestDefinition } from './index.ts'
+import { run } from './testing/application.ts'
 
 /** Answers `/STATUS` with that status, and with what it has received. */
 const server = createServer(async (request, response) => {
@@ -234,11 +235,27 @@ test('each client keeps its own cookies for each host, and begins with those of 
 
 test('a query or a read that returns nothing has passed, unless it has returned a verdict before', async () => {
   const answers = [undefined, true, undefined]
-  const { query } = always(() => answers.shift())
-  const ask = () => query!(undefined as never)
-  expect([await ask(), await ask(), await ask()]).toEqual([true, true, undefined])
+  const asking = await open(() => {}, { invariants: { holds: always(() => answers.shift()) } })
+  const ask = () => asking.invoke({ f: 'holds', value: null }, new AbortController().signal)
+  expect([await ask(), await ask(), await ask()]).toEqual([true, true, null])
   const client = await open(() => {}, { actions: { read: { run: () => {}, readOnly: true } } })
   expect(await client.invoke({ f: 'read', value: 1 }, new AbortController().signal)).toBe(true)
+})
+
+type Echo = { readonly method: string; readonly okk?: boolean }
+
+test.each<[string, (echo: Echo) => unknown, string]>([
+  ['asserts', ({ method }) => assert.equal(method, 'GET'), 'valid'],
+  ['throws', ({ method }) => (method === '' ? assert.fail(new Error('none')) : undefined), 'valid'],
+  ['reads a mistyped field', ({ okk }) => okk, 'unknown'],
+  ['lacks its return', ({ method }) => void (method === 'GET'), 'unknown'],
+])('a query that returns nothing and %s gives its verdict', async (_, judge, outcome) => {
+  const invariant = always(async (app) => judge(await app.get<Echo>('/200')))
+  const client = await open(() => {}, { invariants: { holds: invariant } })
+  const answer = await client.invoke({ f: 'holds', value: null }, new AbortController().signal)
+  expect((await run(invariant, () => ({ act: () => {}, query: () => answer }))).outcome).toBe(
+    outcome,
+  )
 })
 
 test('a 64-bit ID keeps its digits', async () => {

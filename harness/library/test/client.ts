@@ -1,11 +1,7 @@
 /** Runs a test's actions and queries as the clients of a run. On virtual time, this code runs under the supervisor. */
 
 import { isPlainObject } from '../../../checkers/core/js-values.ts'
-import {
-  FAILED_ASSERTION,
-  QUERY_MISTAKE,
-  quoteValue,
-} from '../../../checkers/data-types/invariants/calls.ts'
+import { FAILED_ASSERTION, QUERY_MISTAKE } from '../../../checkers/data-types/invariants/calls.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { BrokenClient, collectErrorMessages, DefiniteError, messageOf } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
@@ -14,6 +10,8 @@ import type { Client } from '../../plugin/client.ts'
 import type { Protocol, Target } from '../../plugin/protocol.ts'
 import { noClient } from '../../targets/no-client.ts'
 import { AppCall, type CallContext } from './app.ts'
+import { describeAssertion, isAssertionError, isLanguageError } from './checks.ts'
+import { type SilentCall, watchQuery } from './silent-queries.ts'
 import type { App, TestDefinition } from './types.ts'
 
 /** The data type of a test's calls. Each test defines their form. */
@@ -22,16 +20,12 @@ export const ACTIONS = 'action'
 const SETUP_MS = 120_000
 const READY_MS = 5000
 
-/** Whether the error comes from `node:assert`, from Chai's or Vitest's `expect`, or from Jest's. */
-export const isAssertionError = (error: unknown): boolean =>
-  error instanceof Error && (error.name === 'AssertionError' || 'matcherResult' in error)
-
-/** JavaScript throws these by itself, so they rather show a mistake in the test than its verdict. */
-export const isLanguageError = (error: unknown): boolean =>
-  [TypeError, ReferenceError, SyntaxError].some((type) => error instanceof type)
-
 /** A client returns this in place of an answer that checks have seen. `verdicts` says for each invariant whether it holds. */
-export type CheckedAnswer = { readonly $answer: Json; readonly verdicts: Record<string, boolean> }
+export type CheckedAnswer = {
+  readonly $answer: Json
+  readonly verdicts: Record<string, boolean>
+  readonly silent?: SilentCall
+}
 
 /** Converts a value to JSON, as the history stores it. @throws if it has a cycle */
 export const toJson = (value: unknown): Json =>
@@ -107,21 +101,13 @@ const disconnect = async (connection: Record<string, unknown>): Promise<void> =>
   await close?.call(connection)
 }
 
-/** Node's own message for a comparison, such as "2002 == 2000", does not say which side was expected. */
-export const describeAssertion = (error: unknown): string => {
-  const { generatedMessage, operator, actual, expected } = Object(error)
-  const isEquality =
-    generatedMessage && /^(==|(deep|strict|deepStrict)Equal)$/.test(operator) && expected !== true
-  return isEquality
-    ? `expected ${quoteValue(expected)}, found ${quoteValue(actual)}`
-    : messageOf(error) || 'an assertion failed'
-}
-
 /** What all clients of a run share. */
 type RunState = { readonly seed: number; readonly setup: Json; readonly cookies?: string }
 
 class TestClients {
   private opened = 0
+  /** The queries without a check that have returned true. They must go on to. */
+  private readonly explicit = new Set<string>()
   /** A driver's errors of transport look like any other error. */
   private hasDrivers = false
   private readonly onAddress = (): void => {
@@ -140,6 +126,7 @@ class TestClients {
 
   async setUp(target: Target, seed: number, signal: AbortSignal): Promise<RunState> {
     this.opened = 0
+    this.explicit.clear()
     const either = AbortSignal.any([signal, AbortSignal.timeout(SETUP_MS)])
     const jar = await this.openJar()
     const context = { ...this.describeHook(target, either, seed), jar }
@@ -192,9 +179,17 @@ class TestClients {
     if (action === undefined) throw new BrokenClient(`the test has no action "${name}"`)
     const work = (app: App): unknown =>
       typeof action === 'function' ? action(app, input as number) : action.run(app, input)
+    let silent: SilentCall | undefined
+    const judge = async (app: App): Promise<unknown> => {
+      const watched = await watchQuery(work, app)
+      if (watched.answer === true) this.explicit.add(name)
+      if (watched.answer !== undefined || this.explicit.has(name)) return watched.answer
+      silent = watched.silent
+      return true
+    }
     const ask = async (app: App, call: AppCall): Promise<unknown> => {
       try {
-        return await work(app)
+        return await (invariants[name]!.isOwnCheck ? judge(app) : work(app))
       } catch (error) {
         // `fetch` gives a cause if a connection breaks while the test reads a body.
         const isCut = error instanceof TypeError && error.cause !== undefined
@@ -215,6 +210,7 @@ class TestClients {
         : context.target.cluster?.nodes.find((one) => one.name === input)
       const aimed = node ? { ...context, target: { ...context.target, node } } : context
       const answer = await perform(`"${name}"`, aimed, isAction ? work : ask)
+      if (silent) return { $answer: true, verdicts: {}, silent }
       // A read that only asserts must not look like one that gets 404.
       const isJudged = Object.values(invariants).some((one) => one.actions.includes(name))
       const isSilent = answer === undefined && Object(action).readOnly === true && !isJudged

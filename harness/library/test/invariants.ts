@@ -30,16 +30,6 @@ export type KeyOf<Input = never> = (input: Input) => unknown
 /** Without a check, the query itself returns true or false. */
 const checkAnswer: Check = (value) => value
 
-/** A query without a check has passed if it ends without throwing, as a test does. Once it has returned true, it must go on to. */
-const withVerdict = <S, C>(query: Query<unknown, S, C>): Query<unknown, S, C> => {
-  let returnsVerdict = false
-  return async (app) => {
-    const answer = await query(app)
-    returnsVerdict ||= answer === true
-    return answer === undefined && !returnsVerdict ? true : answer
-  }
-}
-
 const requireType = (place: string, found: unknown, ...types: readonly string[]): void => {
   if (types.includes(typeof found)) return
   const expected = types.filter((type) => type !== 'undefined').join(' or a ')
@@ -95,14 +85,11 @@ export const always = <Value, Setup, Client>(
   check: Check<Value> = checkAnswer,
 ): Invariant<Setup, Client> => {
   requireType('always: check', check, 'function')
-  const { nameOf, ...rest } = describeSource(
-    'always',
-    check === checkAnswer && typeof source === 'function' ? withVerdict(source) : source,
-  )
+  const { nameOf, ...rest } = describeSource('always', source)
   const needsContent = check !== checkAnswer && typeof source === 'function'
   return {
     ...rest,
-    ...(check !== checkAnswer && { condition: toCondition(check) }),
+    ...(check === checkAnswer ? { isOwnCheck: true } : { condition: toCondition(check) }),
     createChecker: (context) =>
       withCheck(context.name, check, (condition) =>
         createAlwaysChecker(context, nameOf(context.name), condition, needsContent),
@@ -131,7 +118,8 @@ export const eventually = <Value, Setup, Client>(
   requireType('eventually: check', check, 'function')
   const condition = toCondition(check)
   return {
-    ...(check === checkAnswer ? { query: withVerdict(query) } : { query, condition }),
+    query,
+    ...(check === checkAnswer ? { isOwnCheck: true } : { condition }),
     ...settleOn(condition),
     createChecker: (context) =>
       withCheck(context.name, check, (recorded) => createEventuallyChecker(context, recorded)),

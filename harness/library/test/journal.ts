@@ -8,6 +8,7 @@ import { ValueMasker } from '../../base/value-masker.ts'
 import type { Client } from '../../plugin/client.ts'
 import type { CheckedAnswer } from './client.ts'
 import { Inputs } from './inputs.ts'
+import { canFail, type SilentCall } from './silent-queries.ts'
 import type { TestDefinition } from './types.ts'
 
 interface MadeCall {
@@ -30,6 +31,8 @@ export class Journal {
   /** What the checks have said beside the actions: first by the call, and then by the index of its invocation. */
   private readonly received = new WeakMap<Call, CheckedAnswer['verdicts']>()
   private readonly verdicts = new Map<number, CheckedAnswer['verdicts']>()
+  /** For each query: the first and the latest call in which it has returned nothing. */
+  private readonly silences = new Map<string, readonly SilentCall[]>()
 
   constructor(private readonly test: TestDefinition) {}
 
@@ -59,9 +62,10 @@ export class Journal {
   unwrap(client: Client): Client {
     const invoke: Client['invoke'] = async (call, signal) => {
       const answer = await client.invoke(call, signal)
-      const { $answer, verdicts } = Object(answer) as Partial<CheckedAnswer>
+      const { $answer, verdicts, silent } = Object(answer) as Partial<CheckedAnswer>
       if ($answer === undefined || verdicts === undefined) return answer
       this.received.set(call, verdicts)
+      if (silent) this.silences.set(call.f, [this.silences.get(call.f)?.[0] ?? silent, silent])
       return $answer
     }
     return { ...client, invoke }
@@ -76,8 +80,16 @@ export class Journal {
     })
   }
 
-  /** Returns what the checks say where they see more than the history shows. */
-  conclude(): readonly Observation[] {
+  /** Returns what the checks and the queries say where they see more than the history shows. */
+  async conclude(): Promise<readonly Observation[]> {
+    const observations = [...this.describeChecks()]
+    for (const [invariant, calls] of this.silences)
+      if (!(await canFail(this.test.invariants![invariant]!.query!, calls)))
+        observations.push({ kind: 'checked', invariant, right: [], wrong: [], cannotFail: true })
+    return observations
+  }
+
+  private describeChecks(): readonly Observation[] {
     const actions = this.actions.toSorted((a, b) => a.invoke.index - b.invoke.index)
     const all = [...actions, ...this.answers]
     const values = all.map(({ invoke, completion }) => [invoke.value, completion!.value])

@@ -99,6 +99,8 @@ export interface Invariant<Setup = unknown, Client = unknown> {
   readonly actions: readonly string[]
   /** The user's check of each answer of the query, or of each result of the action. */
   readonly condition?: Condition
+  /** Set if the query gives the verdict itself: it passes if it returns true, or ends without a result, as a test does. */
+  readonly isOwnCheck?: true
   /** Whether the user's model or key function gets the values of those actions. */
   readonly computesWithValues?: boolean
   /** Set if clients must repeat some calls of those actions. */

@@ -139,7 +139,7 @@ export const planTest = (
       return probe
     },
     listSentTexts: () => journal.listSentTexts(),
-    conclude: () => [...(probe?.result ? [probe.result] : []), ...journal.conclude()],
+    conclude: async () => [...(probe?.result ? [probe.result] : []), ...(await journal.conclude())],
     checkers: {
       ...Object.fromEntries(invariants),
       actions: createActionsChecker(names),

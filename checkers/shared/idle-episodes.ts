@@ -1,0 +1,35 @@
+/** Reads the fault episodes of a history that never began, or that the system could not notice. */
+import type { History } from '../core/history/history.ts'
+import { type FaultRecord, findObservations, type Observation } from './fault-events.ts'
+
+/** An episode that was never injected, because its trigger did not occur. */
+export interface SkippedEpisode {
+  readonly episode: number
+  readonly fault: string
+  readonly reason: string
+}
+
+/** All episodes of a history that were planned and never began. O(events). */
+export const readSkippedEpisodes = (history: History): readonly SkippedEpisode[] =>
+  [...history.nemesis()].flatMap(({ f, value }) => {
+    const record = value as FaultRecord | Observation
+    if (typeof record !== 'object' || record === null || 'kind' in record) return []
+    if (record.phase !== 'skipped') return []
+    return [{ episode: record.episode, fault: f, reason: String(record.reason) }]
+  })
+
+/**
+ * Returns the fault episodes that the system could not notice, as a map from episode number to the explanation. O(events).
+ * @param which `unfired`: only those that never fired
+ */
+export const readUnnoticedEpisodes = (
+  history: History,
+  which: 'all' | 'unfired' = 'all',
+): ReadonlyMap<number, string> =>
+  new Map(
+    findObservations(history, 'warning').flatMap(({ unnoticedEpisode, hasNotFired, message }) =>
+      unnoticedEpisode === undefined || (which === 'unfired' && !hasNotFired)
+        ? []
+        : [[unnoticedEpisode, message] as const],
+    ),
+  )
