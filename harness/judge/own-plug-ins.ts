@@ -81,7 +81,7 @@ const findKind = (found: unknown): Kind | undefined => {
 export const isTest = (found: unknown): found is Test => kindOfDefinition(found) === 'test'
 
 /** The name of a test's workload. The file's name would differ between copies of one test. */
-const TEST_WORKLOAD = 'actions'
+export const TEST_WORKLOAD = 'actions'
 
 const addPlugIn = <C extends Definitions>(
   catalog: C,

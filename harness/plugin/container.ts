@@ -83,8 +83,8 @@ export interface ContainerSettings {
   readonly hosts?: readonly string[]
   /** Connections from the network to the port `from` arrive at the port `to`. */
   readonly portRedirects?: readonly PortRedirect[]
-  /** Makes this helper an init container of another container: it runs on the same host, and has that container's host name. */
-  readonly prepares?: string
+  /** Makes this helper an init container or a sidecar of another container: it shares that one's network and host name. */
+  readonly joins?: string
   readonly capabilities?: readonly string[]
   readonly withoutCapabilities?: readonly string[]
   /** Additional groups of its user. */
@@ -115,6 +115,10 @@ export interface ContainerSettings {
    * ten seconds. A helper is watched for crashes only if it has this setting.
    */
   readonly restart?: 'no' | 'on-failure' | 'always'
+  /** After this many restarts, it stays down. Default: no limit. */
+  readonly maxRestarts?: number
+  /** This helper is a job that starts only at these times, once the system is ready, and only if its last run has ended. */
+  readonly schedule?: CronSchedule
   /** Nothing says that the container must keep running. If it ends with code 0 and is not restarted, it has done its work. */
   readonly mayFinish?: true
   /** The container is a helper that does a job and exits. The system is not ready before it has exited with code 0. */
@@ -126,6 +130,13 @@ export interface ContainerSettings {
   /** How long the container may take to become healthy, ms, if that is more than a minute. */
   readonly healthyWithinMs?: number
   readonly after?: readonly StartsAfter[]
+}
+
+export interface CronSchedule {
+  /** Five fields, as in `30 2 * * 1-5`, or a word such as `@hourly`. */
+  readonly cron: string
+  /** A name such as `Europe/Berlin`. Default: UTC. */
+  readonly timeZone?: string
 }
 
 export interface PortRedirect {
@@ -147,7 +158,7 @@ export interface OwnedText {
 export interface VolumeMount {
   readonly name: string
   readonly to: string
-  /** The volume is the data folder of the container `name`, which this container `prepares`. */
+  /** The volume is the data folder of the container `name`, which this container `joins`. */
   readonly isDataFolder?: true
 }
 

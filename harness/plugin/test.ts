@@ -1,4 +1,5 @@
 /** A user's test of an application, as `defineTest` of `schism/test` returns it. */
+import type { OptionDeclaration } from '../../checkers/core/options.ts'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import type { ComposeSystem } from '../../results/user-system.ts'
 import type { Protocol } from './protocol.ts'
@@ -11,5 +12,7 @@ export interface Test extends Workload {
     Partial<ComposeSystem> & { readonly jobs?: readonly string[] }
   /** The parameters that the file sets. The command line overrides them. */
   readonly parameters: Partial<RunParameters>
+  readonly options: { readonly settle: OptionDeclaration & { type: 'duration'; default: number } }
+  readonly hasOwnSettleTime: boolean
   readonly protocol: Protocol
 }

@@ -118,7 +118,8 @@ export const createComposeSystem = (
   const defaults = runs === 'commands' ? describeTemplateDefaults : undefined
   const name = asked.name ?? file.name
   const suggestReplicas = (nodes: number) => describeSingleReplicas(system, nodes)
-  return { name, system, remarks, variables, source, defaults, suggestReplicas }
+  const jobPeriodMs = file.manifests?.jobPeriodMs
+  return { name, system, remarks, variables, source, defaults, suggestReplicas, jobPeriodMs }
 }
 
 /** Only the user knows whether a service is meant to run twice. One with a local database or lock is not. */
@@ -186,7 +187,6 @@ class Composed {
     const waitsMs = this.participants.flatMap(
       (name) => readHealthTimes(file.service(name)).healthyWithinMs ?? [],
     )
-    const omitted = file.manifests?.omitted ?? []
     return {
       summary: `${[...new Set(tested.map((name) => file.groupOf(name)))].join(', ')} of ${file.file}`,
       image,
@@ -201,7 +201,6 @@ class Composed {
       },
       ...clients,
       ...(waitsMs.length > 0 && { readyMs: Math.max(...waitsMs) }),
-      ...(omitted.length > 0 && { omitted }),
       members: (nodes) =>
         tested.flatMap((service) =>
           listContainers(

@@ -30,13 +30,20 @@ import { createHostsSystem } from './hosts-system.ts'
 import { withNamedPlugIn } from './named-plug-in.ts'
 import { createProgramSystem } from './program-system.ts'
 import { hideSystemSecrets, revealSystemSecrets } from './secrets.ts'
-import { DEFAULT_TEST_PARAMETERS, describeTestServices, TEST_CLIENT } from './test-file.ts'
+import {
+  DEFAULT_TEST_PARAMETERS,
+  describeTestServices,
+  TEST_CLIENT,
+  withTimeForJobs,
+} from './test-file.ts'
 
 export interface ResolvedSystem extends Target {
   /** Defaults for the parameters of a run, given those that the user has set. */
   readonly defaults?: (given: Partial<RunParameters>) => Partial<RunParameters>
   /** Those of the defaults that a hunt must keep, too. */
   readonly parameters?: (given: Partial<RunParameters>) => Partial<RunParameters>
+  /** The longest period of the scheduled jobs that a run can wait for, ms. */
+  readonly jobPeriodMs?: number
   /** Suggests more replicas, if a service that clients call has only one with this number of nodes. */
   readonly suggestReplicas?: (nodes: number) => string | undefined
   /** Messages that tell the user how the run differs from the compose file. They are shown before the run. */
@@ -154,7 +161,7 @@ const findComposeSystem = async (
   const shell = { ...process.env, ...revealVariables(variables) }
   const [composed, files] = withFilesRead(() => createComposeSystem(given, catalog, shell))
   const added = addToCatalog(composed, userSystem, catalog)
-  const { source, remarks, defaults, system, suggestReplicas } = composed
+  const { source, remarks, defaults, system, suggestReplicas, jobPeriodMs } = composed
   const spec = { ...added.spec, variables: hideVariables(composed.variables) }
   // A hunt keeps the declared replicas, and the timeout of a template's commands. It draws the rest of the defaults.
   const parameters: ResolvedSystem['parameters'] = (given) => {
@@ -162,7 +169,7 @@ const findComposeSystem = async (
     return { nodes: system.sizes.default, ...omitUndefined({ rate, operationTimeoutMs }) }
   }
   const found = { ...added, spec, source, files, remarks, parameters, suggestReplicas }
-  return { ...found, ...omitUndefined({ defaults }) }
+  return { ...found, ...omitUndefined({ defaults, jobPeriodMs }) }
 }
 
 const findTestSystem = async (
@@ -176,6 +183,7 @@ const findTestSystem = async (
   const found = await findComposeSystem(services, given, { ...catalog, protocols }, variables)
   return {
     ...found,
+    catalog: withTimeForJobs(found.catalog, test, found.jobPeriodMs),
     source: { ...found.source, test: resolve(file) },
     defaults: () => ({ ...DEFAULT_TEST_PARAMETERS, ...test.parameters }),
     parameters: (asked) => ({ ...found.parameters!(asked), ...test.parameters }),

@@ -3,7 +3,9 @@ import { readdirSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import type { RunParameters } from '../../results/run-parameters.ts'
 import { type ComposeSystem, mapPaths } from '../../results/user-system.ts'
+import type { Catalog } from '../base/catalog.ts'
 import { collectErrorMessages, UsageError } from '../base/errors.ts'
+import { TEST_WORKLOAD } from '../judge/own-plug-ins.ts'
 import type { Test } from '../plugin/test.ts'
 
 /** Test runners would take a file named `*.test.ts` for their own. */
@@ -45,4 +47,13 @@ export const suggestTestFile = (): string => {
 export const describeTestServices = ({ services }: Test, file: string): ComposeSystem => {
   const move = (path: string): string => (isAbsolute(path) ? path : join(dirname(file), path))
   return mapPaths({ services: [], ...services, client: TEST_CLIENT }, move) as ComposeSystem
+}
+
+/** Adds the period of the scheduled jobs to the test's default `settle` time, so that each runs while the test waits for effects. */
+export const withTimeForJobs = (catalog: Catalog, test: Test, periodMs?: number): Catalog => {
+  if (periodMs === undefined || test.hasOwnSettleTime) return catalog
+  const { settle } = test.options
+  const options = { settle: { ...settle, default: settle.default + periodMs } }
+  const workload = { ...catalog.workloads.get(TEST_WORKLOAD)!, options }
+  return { ...catalog, workloads: new Map([...catalog.workloads, [TEST_WORKLOAD, workload]]) }
 }

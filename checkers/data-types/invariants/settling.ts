@@ -48,6 +48,19 @@ interface Settling {
   readonly settleMs: number
 }
 
+/** An effect that has not come proves nothing unless each scheduled job has had its turn between these times, ns. */
+const explainIdleJob = (history: History, from: number, to: number): string | undefined => {
+  const all = findObservations(history, 'scheduled-job')
+  const done = all.filter(
+    ({ ended, time }) => ended?.hasSucceeded && time - ended.upMs * 1e6 >= from && time <= to,
+  )
+  const idle = all.find(({ node }) => !done.some((one) => one.node === node))
+  return (
+    idle &&
+    `the job ${idle.node} had not run successfully meanwhile; allow a "settle" time that is longer than its period`
+  )
+}
+
 const judgeQueries = (
   history: History,
   { name, settleMs }: Settling,
@@ -62,13 +75,12 @@ const judgeQueries = (
     return { valid: 'unknown', code: 'no-final-reads', reason, stats: {} }
   }
   const waited = `"${name}" did not hold ${formatTime(last.invoke.time - queries[0]!.invoke.time)} after the last fault`
-  const [omitted] = findObservations(history, 'omitted')
   const measure: FinalAnswers['measure'] = (progress) => {
     const unchangedMs = measureUnchangedMs(answers, progress)
     const doubt =
       unchangedMs < settleMs
         ? 'the system had not settled; allow a longer "settle" time'
-        : omitted && `schism has not run ${omitted.parts}`
+        : explainIdleJob(history, last.invoke.time - unchangedMs * 1e6, last.invoke.time)
     return { unchangedMs, reason: doubt && `${waited}, but ${doubt}` }
   }
   return judge({ last, answers, measure })

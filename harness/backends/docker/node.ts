@@ -11,6 +11,7 @@ import type { Peer } from '../../plugin/members.ts'
 import { callEngine, describeEngine, type Engine } from '../shared/engine/engine.ts'
 import { type Labels, labelKeys } from '../shared/engine/labels.ts'
 import { chooseRestartPolicy, type RestartPolicy } from '../shared/restarts.ts'
+import type { Lifetime } from '../shared/supervision.ts'
 import type { Agent } from './agent.ts'
 import { mountOptions, prepareVolume, type Storage, type VolumeOptions } from './disks/storage.ts'
 import { renderRedirectScript } from './nft.ts'
@@ -83,7 +84,7 @@ export interface DockerNode {
   readonly stopSignal: string
   readonly isSupervised: true | undefined
   readonly restartPolicy?: RestartPolicy | undefined
-  readonly lifetime?: Pick<ContainerSettings, 'isOneShot' | 'restart' | 'mayFinish'> | undefined
+  readonly lifetime?: Lifetime | undefined
   /** When schism last restarted it during the first start. Errors that it logged earlier do not explain a later exit. */
   restartedAt?: Date
   /** The loop device of the data folder, if that is a file system of its own. */
@@ -234,9 +235,9 @@ const createContainer = (
 ): Promise<string> =>
   callEngine(`create ${peer.name}`, async () => {
     const { dataFolder, settings = {} } = spec
-    const { prepares, emptyVolumes } = settings
-    // An init container uses the network of the container that it prepares, as in a Kubernetes pod.
-    const holder = prepares === undefined ? ownHolder : `${containerName(runId, prepares)}-net`
+    const { joins, emptyVolumes } = settings
+    // An init container uses the network of its pod, and so does a sidecar.
+    const holder = joins === undefined ? ownHolder : `${containerName(runId, joins)}-net`
     const local = await uploads.provide(spec)
     const isEmpty = emptyVolumes !== undefined
     const nodeLabels = { ...labels, [labelKeys.member]: peer.name }

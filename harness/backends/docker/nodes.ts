@@ -64,15 +64,15 @@ export const startNodes = (
     const isHelper = helpers.has(peer.name)
     const createOne = async (): Promise<CreatedNode> => {
       const spec = system.spec(peer, known, request.options)
-      const { prepares } = spec.settings ?? {}
-      const { engine, agent } = parts.hostOf(prepares ?? peer.name)
+      const { joins } = spec.settings ?? {}
+      const { engine, agent } = parts.hostOf(joins ?? peer.name)
       for (const { name } of spec.settings?.volumes ?? []) {
         if ((volumes.get(name) ?? engine) !== engine)
           throw new UsageError(`SCHISM_ENGINES: nodes on two hosts cannot share the volume ${name}`)
         volumes.set(name, engine)
       }
-      // An init container joins the network and the volumes of another container, which may come later in this loop.
-      if (prepares !== undefined) await Promise.resolve().then(() => created.get(prepares))
+      // An init container or a sidecar joins the network and the volumes of another container, which may come later in this loop.
+      if (joins !== undefined) await Promise.resolve().then(() => created.get(joins))
       // Disk faults do not affect helpers, so the agent needs no access to their data.
       const storage = isHelper ? 'plain' : parts.storage
       const uploads = uploadsTo(engine)
@@ -89,7 +89,7 @@ export const startNodes = (
     }
     const start = async (): Promise<CreatedNode> => {
       const { node, spec } = await created.get(peer.name)!
-      if (nth >= own.length && !isHelper) return { node, spec }
+      if ((nth >= own.length && !isHelper) || spec.settings?.schedule) return { node, spec }
       for (const after of spec.settings?.after ?? [])
         await awaitNode(after, await started.get(after.name)!, running, request)
       await callEngine(`start ${node.name}`, () => node.engine.getContainer(node.container).start())

@@ -27,6 +27,7 @@ export const toStartingNode = (node: DockerNode): StartingNode => ({
   name: node.name,
   address: node.addresses.ipv4,
   restartPolicy: node.restartPolicy,
+  maxRestarts: node.lifetime?.maxRestarts,
   isOneShot: node.lifetime?.isOneShot,
   mayFinish: node.lifetime?.mayFinish,
   start: async () => {

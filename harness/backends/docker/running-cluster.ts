@@ -267,8 +267,11 @@ const createOutputReaders = (
   supervision: Supervision,
 ): Pick<RunningCluster, 'watchNodes' | 'readOutput'> => ({
   watchNodes: (observe) => {
-    const watched = [...nodes, ...helpers.filter(({ lifetime }) => lifetime?.restart !== undefined)]
-    const watch = exits.begin(watched, (exit) => supervision.handleExit(exit, observe))
+    const running = helpers.filter(({ lifetime }) => lifetime?.restart && !lifetime.schedule)
+    const watch = exits.begin([...nodes, ...running], (exit) =>
+      supervision.handleExit(exit, observe),
+    )
+    supervision.startSchedules(wallTime().getTime(), observe)
     const stop = (): void => {
       watch.stop()
       supervision.stop()

@@ -59,6 +59,7 @@ export const COMMANDS = {
     hasOpenInput: 'flag',
     isReadOnly: 'flag',
   },
+  join_network: { ...NODE, owner: 'node' },
   redirect_port: { ...NODE, from: 'integer', to: 'integer' },
   mount: { ...NODE, source: 'text', target: 'text' },
   write_file: { ...NODE, path: 'text', mode: 'integer', content: 'bytes' },

@@ -25,7 +25,8 @@ export const chooseRestartPolicy = ({
 export interface RestartableNode {
   readonly name: string
   readonly restartPolicy?: RestartPolicy | undefined
-  /** As in `ContainerSettings`. */
+  /** These two are as in `ContainerSettings`. */
+  readonly maxRestarts?: number | undefined
   readonly mayFinish?: boolean | undefined
   /** Returns undefined unless the node's process has exited. */
   readExitCode(): Promise<number | undefined>
@@ -42,10 +43,11 @@ export class Restarts {
   constructor(private readonly clock: Clock) {}
 
   /** Whether a node that has exited with this code will be restarted. */
-  willRestart({ name, restartPolicy }: RestartableNode, exitCode: number): boolean {
+  willRestart(node: RestartableNode, exitCode: number): boolean {
+    const { name, restartPolicy, maxRestarts = Infinity } = node
     if (restartPolicy === undefined || (restartPolicy === 'on-failure' && exitCode === 0))
       return false
-    return this.count(name) < PAUSES_S.length
+    return this.count(name) < Math.min(PAUSES_S.length, maxRestarts)
   }
 
   count(name: string): number {

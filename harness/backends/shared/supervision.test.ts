@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Exit } from '../../../checkers/shared/fault-events.ts'
+import type { Observation } from '../../../checkers/shared/fault-events.ts'
 import { seconds, sleep } from '../../base/clock.ts'
 import type { Processes } from '../../plugin/capabilities/processes.ts'
 import { Scheduler } from './simulated/scheduler.ts'
@@ -9,7 +9,7 @@ import { type SupervisedContainer, Supervision } from './supervision.ts'
 const supervise = (traits: Partial<SupervisedContainer>) => {
   const clock = new Scheduler()
   const starts: number[] = []
-  const reported: Exit[] = []
+  const reported: Observation[] = []
   const start = async (names = ['api']) => void starts.push(...names.map(() => clock.now() / 1e6))
   const supervision = new Supervision(clock, [{ name: 'api', isHelper: false, start, ...traits }])
   const nothing = async () => {}
@@ -23,7 +23,8 @@ const supervise = (traits: Partial<SupervisedContainer>) => {
     supervision.handleExit({ kind: 'exit', node: 'api', exitCode, upMs }, (one) =>
       reported.push(one),
     )
-  return { starts, reported, processes, exit, wait: () => clock.run(sleep(clock, seconds(1))) }
+  const wait = (forS = 1) => clock.run(sleep(clock, seconds(forS)))
+  return { supervision, starts, reported, processes, exit, wait }
 }
 
 test('the pause before a restart doubles, until a process has run for ten seconds', async () => {
@@ -67,4 +68,32 @@ test("a helper's crash is reported, and the end of its work is not", () => {
   exit(0)
   exit(3)
   expect(reported).toEqual([{ kind: 'exit', node: 'api', exitCode: 3, upMs: 0 }])
+})
+
+test('a container stays down after its last allowed restart', async () => {
+  const { starts, reported, exit, wait } = supervise({ restart: 'on-failure', maxRestarts: 1 })
+  for (const _ of [1, 2]) {
+    exit(1)
+    await wait()
+  }
+  expect([starts, reported.map((one) => 'isSupervised' in one)]).toEqual([[100], [true, false]])
+})
+
+test('a scheduled job starts at its times unless it still runs, and a failure is tried again and is no crash', async () => {
+  const schedule = { cron: '* * * * *' }
+  const { supervision, starts, reported, exit, wait } = supervise({
+    restart: 'on-failure',
+    schedule,
+  })
+  supervision.startSchedules(Date.parse('2030-01-01T00:00:50Z'), (one) => reported.push(one))
+  await wait(80)
+  exit(1)
+  await wait()
+  exit(0)
+  await wait(50)
+  exit(0)
+  supervision.stop()
+  await wait(200)
+  expect(starts).toEqual([10_000, 80_100, 130_000])
+  expect(new Set(reported.map(({ kind }) => kind))).toEqual(new Set(['scheduled-job']))
 })

@@ -161,6 +161,7 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
     ),
     promises: { invariants: ['invariants'] },
     options: { settle: { ...settleOption, default: settleMs || settleOption.default } },
+    hasOwnSettleTime: settle !== undefined,
     plan: ({ random, options, servers = [] }) =>
       planTest(test, random, Number(options.settle), servers),
     services: { compose: [compose].flat(), ...omitUndefined({ ...lists, name }) },

@@ -127,8 +127,8 @@ const play = async (fields: Partial<TestDefinition>, answer: Answer, hasFault = 
     claimed: '',
     level: '',
   }
-  const check = () =>
-    workload.plan(context).checkers[`invariant ${NAME}`]!(History.from(events), unlimited)
+  const check = (all = events) =>
+    workload.plan(context).checkers[`invariant ${NAME}`]!(History.from(all), unlimited)
   return { events, check }
 }
 
@@ -212,17 +212,24 @@ test("the search's run without calls has a verdict", async () => {
   expect(verdict.outcome).toBe('valid')
 })
 
-test('an effect that never comes proves nothing if a part of the deployment has not run', async () => {
+test('an effect that never comes proves nothing unless each scheduled job has run meanwhile', async () => {
   const { events, check } = await play(
     { invariants: { [NAME]: eventually(failIfCalled) } },
     () => false,
   )
   expect(check().valid).toBe(false)
-  events[0] = { ...events[0]!, value: { kind: 'omitted', parts: ['CronJob/mailer'] } }
-  expect(check()).toMatchObject({
-    valid: 'unknown',
-    reason: expect.stringContaining('has not run CronJob/mailer'),
-  })
+  const last = events.findLastIndex(({ type }) => type === 'invoke')
+  events.splice(last, 0, events[last]!)
+  const judgeWith = (ended?: object) => {
+    const value = { kind: 'scheduled-job', node: 'mailer', ended }
+    events[last] = { ...events[0]!, time: events[last + 1]!.time, value }
+    return check(events.map((event, index) => ({ ...event, index })))
+  }
+  const unknown = { valid: 'unknown', reason: expect.stringContaining('mailer had not run') }
+  expect(judgeWith()).toMatchObject(unknown)
+  expect(judgeWith({ hasSucceeded: false, upMs: 10 })).toMatchObject(unknown)
+  expect(judgeWith({ hasSucceeded: true, upMs: 60_000 })).toMatchObject(unknown)
+  expect(judgeWith({ hasSucceeded: true, upMs: 10 }).valid).toBe(false)
 })
 
 test('a check judges the true value of a secret, which the history masks', async () => {

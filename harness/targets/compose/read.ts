@@ -95,12 +95,12 @@ export class ComposeProject {
     return this.manifests?.containers.get(service)?.group ?? service
   }
 
-  /** The services that can get faults or clients. Jobs and init containers cannot. */
+  /** The services that can get faults or clients. Jobs, init containers and sidecars cannot. */
   get selectable(): readonly string[] {
-    return this.names.filter(
-      (name) =>
-        !this.jobs.includes(name) && !this.manifests?.containers.get(name)?.settings.isOneShot,
-    )
+    return this.names.filter((name) => {
+      const { isOneShot, schedule, joins } = this.manifests?.containers.get(name)?.settings ?? {}
+      return !this.jobs.includes(name) && !(isOneShot || schedule || joins)
+    })
   }
 
   /** The environment variables that the compose files used. The command that repeats the run must set them. */

@@ -43,7 +43,8 @@ const firstFilled = (...lists: readonly (readonly string[])[]): readonly string[
 
 /**
  * Guesses the application that the outside world calls. It prefers one with a published port, then one that the project builds,
- * then one that no other application depends on, and then the first. `schism init` writes the guess into the test.
+ * then one that no other application depends on, and then the first that is not called a worker.
+ * `schism init` writes the guess into the test.
  */
 export const findEntryService = (file: ComposeProject, preferred: readonly string[] = []) => {
   const withPort = [...preferred, ...listByRole(file, 'application', 'database')].filter(
@@ -54,7 +55,13 @@ export const findEntryService = (file: ComposeProject, preferred: readonly strin
     const { ports = [], build, image = '' } = file.service(name)
     const isBuilt = build !== undefined || file.findBuilder(image) !== undefined
     const isNeeded = applications.some((other) => file.service(other).depends_on?.[name])
-    return 4 * Number(ports.length > 0) + 2 * Number(isBuilt) + Number(!isNeeded)
+    const isWorker = /worker|scheduler|consumer/.test(name)
+    return (
+      4 * Number(ports.length > 0) +
+      2 * Number(isBuilt) +
+      Number(!isNeeded) +
+      0.5 * Number(!isWorker)
+    )
   }
   const chosen = applications.filter((name) => preferred.includes(name))
   return firstFilled(
@@ -113,12 +120,13 @@ export const mayFinish = (file: ComposeProject, name: string): boolean =>
 const JOB_WORDS =
   /(^|[^a-z])(migrat\w*|seed\w*|init|setup|bootstrap|create\w*|fixtures?)([^a-z]|$)/i
 
-/** Guesses the jobs of a project, for `schism init`. */
+/** Guesses the jobs of a project, for `schism init`. Manifests declare theirs. */
 export const guessJobs = (file: ComposeProject): readonly string[] =>
   listByRole(file, 'application', 'database', 'job').filter(
     (name) =>
-      isJob(file, name) ||
-      (JOB_WORDS.test(name) &&
-        mayFinish(file, name) &&
-        readRestartPolicy(file.service(name)) !== 'always'),
+      !file.manifests &&
+      (isJob(file, name) ||
+        (JOB_WORDS.test(name) &&
+          mayFinish(file, name) &&
+          readRestartPolicy(file.service(name)) !== 'always')),
   )

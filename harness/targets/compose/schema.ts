@@ -234,7 +234,9 @@ export const serviceSchema = z.object({
   deploy: optional(
     z.object({
       replicas: optional(replicas),
-      restart_policy: optional(z.object({ condition: optional(z.string()) })),
+      restart_policy: optional(
+        z.object({ condition: optional(z.string()), max_attempts: optional(text) }),
+      ),
     }),
   ),
   scale: optional(replicas),

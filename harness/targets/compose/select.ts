@@ -58,7 +58,10 @@ export const selectServices = (
   return { tested, serving, helpers: [...needed].filter((name) => !tested.includes(name)) }
 }
 
-/** Whether a service ends when its work is done: a Job, an init container, or one whose end another service waits for. */
+/**
+ * Whether a service ends when its work is done: a Job, an init container, or one whose end another service waits for. A sidecar counts
+ * too, because it has no links of its own.
+ */
 export const isJob = (file: ComposeProject, name: string, among = file.names): boolean =>
   !file.selectable.includes(name) ||
   among.some(

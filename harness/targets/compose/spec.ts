@@ -144,6 +144,7 @@ const settingsOf = (service: ComposeService): ContainerSettings => {
     health: findHealthCommand(service),
     ...readHealthTimes(service),
     restart: readRestartPolicy(service),
+    maxRestarts: readMaxRestarts(service),
   })
 }
 
@@ -175,6 +176,12 @@ export const readRestartPolicy = ({
     (deploy?.restart_policy && (deploy.restart_policy.condition ?? 'any')) ?? restart ?? 'no'
   if (['no', 'none', 'false'].includes(policy)) return 'no'
   return policy.startsWith('on-failure') ? 'on-failure' : 'always'
+}
+
+/** As in Docker, the limit 0 means none. */
+const readMaxRestarts = ({ restart, deploy }: ComposeService): number | undefined => {
+  const policy = deploy?.restart_policy
+  return Number(policy ? policy.max_attempts : restart?.split(':')[1]) || undefined
 }
 
 /** A container's network aliases, including the name that docker compose would give it. */

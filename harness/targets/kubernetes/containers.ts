@@ -7,10 +7,13 @@ import { POD_ADDRESS } from './spec.ts'
 import { type ContainerContext, expand, readEnvironment, type Variables } from './values.ts'
 import { type Mounts, readMounts, SHARED_MEMORY } from './volumes.ts'
 
+/** The pod's first container is its main one. A sidecar is any other, or an init container that is always restarted. */
+export type ContainerKind = 'main' | 'sidecar' | 'init'
+
 export interface TranslatedContainer extends ContainerContext, Mounts {
   /** The name of its service. */
   readonly name: string
-  readonly isInit: boolean
+  readonly kind: ContainerKind
   /** The fields that do not depend on other containers. */
   readonly fields: YamlMap
   /** Its arguments, variables and files, in which it may name other pods. */
@@ -18,7 +21,7 @@ export interface TranslatedContainer extends ContainerContext, Mounts {
   readonly probe: Probe | undefined
 }
 
-/** @param initNumber counts the pod's init containers from 1; absent for the main container */
+/** @param initNumber counts the pod's init containers from 1; absent for the others */
 export const translateContainer = (
   context: ContainerContext,
   services: readonly Service[],
@@ -33,7 +36,8 @@ export const translateContainer = (
   const command = container.command.map((word) => expand(word, variables))
   const args = container.args.map((word) => expand(word, variables))
   const mounts = readMounts(context, variables)
-  const isInit = initNumber !== undefined
+  const isInit = initNumber !== undefined && container.restartPolicy !== 'Always'
+  const kind = isInit ? 'init' : container === spec.containers[0] ? 'main' : 'sidecar'
   const probe = isInit || isJob ? undefined : readProbe(context, variables)
   const fields = omitUndefined({
     image: container.image,
@@ -58,8 +62,9 @@ export const translateContainer = (
   const configuration = [...command, ...args, ...own, ...mounts.texts.map(({ text }) => text)].join(
     '\n',
   )
-  const name = isInit ? `${pod.name}-init${initNumber}` : pod.name
-  return { ...context, ...mounts, name, isInit, fields, configuration, probe }
+  const name =
+    pod.name + { main: '', sidecar: `-${container.name}`, init: `-init${initNumber}` }[kind]
+  return { ...context, ...mounts, name, kind, fields, configuration, probe }
 }
 
 const describeRights = ({ pod, container }: ContainerContext): YamlMap => {
@@ -87,7 +92,7 @@ const describeRights = ({ pod, container }: ContainerContext): YamlMap => {
 
 /** Reads the readiness probe, or else the startup probe. Of a gRPC probe, schism checks only that the port is open. */
 const readProbe = (
-  { container, place }: ContainerContext,
+  { pod, container, place }: ContainerContext,
   variables: Variables,
 ): Probe | undefined => {
   const key = container.readinessProbe ? 'readinessProbe' : 'startupProbe'
@@ -99,7 +104,7 @@ const readProbe = (
   }
   const target = httpGet ?? tcpSocket ?? grpc
   if (target === undefined) return undefined
-  const port = findPort(container, target.port)
+  const port = findPort(pod, target.port)
   if (port === undefined)
     throw place
       .at(key)

@@ -1,84 +1,19 @@
 /** Tests how Kubernetes manifests become a system. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, sep } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
-import { stringify } from 'yaml'
-import { listPlaceholderSpecs } from '../../backends/shared/placeholder-specs.ts'
-import { loadCatalog } from '../../base/catalog.ts'
-import { UsageError } from '../../base/errors.ts'
+import { describe, expect, test } from 'vitest'
 import { maskSecrets } from '../../base/secrets.ts'
-import { type ComposeSystem, createComposeSystem } from '../compose-system.ts'
-
-const folder = mkdtempSync(join(tmpdir(), 'schism-manifests-'))
-afterAll(() => rmSync(folder, { recursive: true }))
-const catalog = await loadCatalog()
-
-const plan = (texts: readonly string[], asked: Partial<ComposeSystem> = {}) => {
-  const compose = texts.map((text, at) => {
-    writeFileSync(join(folder, `${at}.yaml`), text)
-    return join(folder, `${at}.yaml`)
-  })
-  const { system, remarks, source } = createComposeSystem(
-    { compose, services: ['*'], client: 'none', ...asked },
-    catalog,
-    {},
-  )
-  const specs = Object.fromEntries(listPlaceholderSpecs(system))
-  return {
-    system,
-    specs,
-    probes: source.data.probes,
-    remarks: remarks.map((line) => line.replace(/^.*?\.yaml: /, '')),
-  }
-}
-const format = (objects: readonly object[]): string =>
-  objects.map((one) => stringify(one)).join('---\n')
-const planObjects = (objects: readonly object[], asked?: Partial<ComposeSystem>) =>
-  plan([format(objects)], asked)
-
-const findRefusal = (...texts: readonly string[]): string => {
-  try {
-    plan(texts)
-  } catch (error) {
-    if (!(error instanceof UsageError)) throw error
-    return error.message.replace(folder + sep, '')
-  }
-  return 'accepted'
-}
-
-const object = (kind: string, name: string, fields: object = {}) => ({
-  apiVersion: 'v1',
-  kind,
-  metadata: { name },
-  ...fields,
-})
-
-interface Parts {
-  readonly spec?: object
-  readonly pod?: object
-  readonly container?: object
-}
-const workload = (kind: string, name: string, { spec, pod, container }: Parts = {}) => {
-  const containers = [{ name: 'main', image: 'own', ...container }]
-  return object(kind, name, {
-    spec: {
-      template: { metadata: { labels: { app: name } }, spec: { containers, ...pod } },
-      ...spec,
-    },
-  })
-}
-const web = (parts?: Parts) => workload('Deployment', 'web', parts)
-const service = (name: string, app: string, spec: object = {}) =>
-  object('Service', name, { spec: { selector: { app }, ...spec } })
-const hook = (name: string, phase: string, weight = '0') => ({
-  ...workload('Job', name),
-  metadata: { name, annotations: { 'helm.sh/hook': phase, 'helm.sh/hook-weight': weight } },
-})
-const mounting = (volume: object, mount: object = {}): Parts => ({
-  pod: { volumes: [{ name: 'one', ...volume }] },
-  container: { volumeMounts: [{ name: 'one', mountPath: '/one', ...mount }] },
-})
+import {
+  cronJob,
+  findRefusal,
+  format,
+  hook,
+  mounting,
+  object,
+  plan,
+  planObjects,
+  service,
+  web,
+  workload,
+} from './testing/objects.ts'
 
 describe('workloads', () => {
   const all = [
@@ -150,6 +85,42 @@ describe('workloads', () => {
       'service web: ignored: livenessProbe, resources',
     ])
   })
+})
+
+test('sidecars share the network of their pod, start in order, and take no faults of their own', () => {
+  const side = (name: string, more = {}) => ({ name, image: 'own', ...more })
+  const ports = [{ name: 'front', containerPort: 8443 }]
+  const proxy = side('proxy', { ports, readinessProbe: { tcpSocket: { port: 'front' } } })
+  const initContainers = [side('log', { restartPolicy: 'Always' }), side('prepare')]
+  const { system, specs, probes } = planObjects([
+    web({ pod: { initContainers, containers: [side('main'), proxy] } }),
+    service('web', 'web', { ports: [{ port: 443, targetPort: 'front' }] }),
+  ])
+  expect(system.members(1).map(({ name }) => name)).toEqual(['web'])
+  const { web: main, 'web-log': log, 'web-init2': init, 'web-proxy': last } = specs
+  expect([log, init, main, last].map((spec) => spec!.settings)).toMatchObject([
+    { joins: 'web', restart: 'always' },
+    { joins: 'web', isOneShot: true, after: [{ name: 'web-log', until: 'started' }] },
+    { portRedirects: [{ from: 443, to: 8443 }], after: [{ until: 'completed' }] },
+    { joins: 'web', restart: 'always', after: [{ name: 'web', until: 'started' }] },
+  ])
+  expect(probes).toEqual({ 'web-proxy': { kind: 'tcp', port: 8443, pod: 'web' } })
+})
+
+test('a CronJob runs on its schedule, and a test waits only for a frequent one', () => {
+  const { specs, jobPeriodMs, remarks } = planObjects([
+    web(),
+    cronJob('mail', '*/2 * * * *'),
+    cronJob('bill', '@daily', { timeZone: 'Asia/Tokyo' }),
+    cronJob('off', '* * * * *', { suspend: true }),
+  ])
+  expect([Object.keys(specs), jobPeriodMs]).toEqual([['web', 'mail', 'bill'], 120_000])
+  expect(specs.bill!.settings).toMatchObject({
+    schedule: { cron: '@daily', timeZone: 'Asia/Tokyo' },
+    restart: 'on-failure',
+    maxRestarts: 6,
+  })
+  expect(remarks).toContain('service bill: runs only at "@daily", which a short run may not reach')
 })
 
 describe('the start order', () => {
@@ -351,10 +322,7 @@ describe('refusals', () => {
     ],
     ['APIService/a: needs the Kubernetes API server', [object('APIService', 'a')]],
     ['RoleBinding/peers lets it list pods', [web(), ...role('list')]],
-    [
-      'the containers main, side share localhost',
-      [web({ pod: { initContainers: [{ ...side, restartPolicy: 'Always' }] } })],
-    ],
+    ['spec.schedule: found "61 * * * *", expected five', [web(), cronJob('mail', '61 * * * *')]],
     ['hostNetwork: containers are isolated', [web({ pod: { hostNetwork: true } })]],
     ['hostPath: containers are isolated', [web(mounting({ hostPath: { path: '/' } }))]],
     ['no privileged containers', [web({ container: { securityContext: { privileged: true } } })]],

@@ -1,7 +1,8 @@
 /**
  * Reads Kubernetes manifests as a compose project, so that they run on the existing backends without a cluster. Each pod
- * becomes a service, and each init container becomes a one-shot service that the pod waits for.
+ * becomes a service, and its init containers and sidecars become services that share its network.
  */
+import { measurePeriodMs } from '../../base/cron.ts'
 import { UsageError } from '../../base/errors.ts'
 import type { Dependency } from '../../plugin/members.ts'
 import type { YamlPath } from '../compose/document.ts'
@@ -34,8 +35,8 @@ export interface Manifests {
   readonly containers: ReadonlyMap<string, PodContainer>
   /** The workloads whose configuration names a Service or a pod of another workload. Partitions prefer to cut these links. */
   readonly calls: readonly Dependency[]
-  /** The workloads that schism does not run. */
-  readonly omitted: readonly string[]
+  /** The longest period among the CronJobs that a run can wait for, ms. */
+  readonly jobPeriodMs: number | undefined
   /** Builds an error at the container from which a path in `sections` was translated. */
   errorAt(path: YamlPath, message: string): UsageError
 }
@@ -68,11 +69,25 @@ export const readManifests = (
     },
     containers: new Map(all.map((one) => [one.name, describeContainer(one, all, services)])),
     calls: listCalls(all, services),
-    omitted: found.flatMap(({ kind, name }) => (kind === 'CronJob' ? [`${kind}/${name}`] : [])),
+    jobPeriodMs: findJobPeriodMs(pods, remark),
     errorAt: ([, service], message) =>
       all.find(({ name }) => name === service)?.place.error(message) ??
       new UsageError(`${files[0]}: ${message}`),
   }
+}
+
+/** Each run would take too long if it waited for a job with a longer period, ms. */
+const MAX_AWAITED_PERIOD_MS = 120_000
+
+const findJobPeriodMs = (pods: readonly Pod[], remark: AddNotice): number | undefined => {
+  const periods = [...new Set(pods.map(({ workload }) => workload))].flatMap(({ name, cron }) => {
+    if (cron === undefined) return []
+    const periodMs = measurePeriodMs(cron.schedule)
+    if (periodMs <= MAX_AWAITED_PERIOD_MS) return [periodMs]
+    remark(`runs only at "${cron.schedule.cron}", which a short run may not reach`, name)
+    return []
+  })
+  return periods.length === 0 ? undefined : Math.max(...periods)
 }
 
 const readPods = (
@@ -105,9 +120,8 @@ const translatePod = (
         at + 1,
       ),
     ),
-    translateContainer(
-      { objects, pod, container: spec.containers[0]!, place: place.at('containers', 0) },
-      services,
+    ...spec.containers.map((container, at) =>
+      translateContainer({ objects, pod, container, place: place.at('containers', at) }, services),
     ),
   ]
 }
@@ -129,7 +143,7 @@ const describeService = (
   services: readonly Service[],
   remark: AddNotice,
 ): YamlMap => {
-  const { pod, isInit, fields } = one
+  const { pod, kind, fields } = one
   const waits = listWaits(one, all, remark).map(([{ name }, state]) => [
     name,
     { condition: `service_${state}` },
@@ -137,7 +151,7 @@ const describeService = (
   return {
     ...fields,
     depends_on: Object.fromEntries(waits),
-    ...(!isInit && {
+    ...(kind === 'main' && {
       hostname: pod.hostname,
       domainname: findDomain(pod),
       expose: listPorts(pod, services),
@@ -155,9 +169,11 @@ const listWaits = (
   remark: AddNotice,
 ): readonly Wait[] => {
   const { workload } = one.pod
-  const previous = all[all.indexOf(one) - 1]
-  if (previous?.pod === one.pod) return [[previous, 'completed_successfully']]
-  const hooks = all.filter(({ isInit, pod }) => !isInit && isEarlierHook(pod, one.pod))
+  const before = all[all.indexOf(one) - 1]
+  if (before?.pod === one.pod)
+    return [[before, before.kind === 'init' ? 'completed_successfully' : 'started']]
+  const previous = all.find(({ pod, kind }) => pod === before?.pod && kind === 'main')
+  const hooks = all.filter(({ kind, pod }) => kind === 'main' && isEarlierHook(pod, one.pod))
   const waits = hooks.map((hook): Wait => [hook, 'completed_successfully'])
   if (!workload.isOrdered || previous?.pod.workload !== workload) return waits
   if (previous.probe?.kind === 'exec') return [...waits, [previous, 'healthy']]
@@ -190,19 +206,20 @@ const describeContainer = (
   all: readonly TranslatedContainer[],
   services: readonly Service[],
 ): PodContainer => {
-  const { name, pod, isInit, folders, texts, probe } = one
+  const { name, pod, kind, container, folders, texts, probe } = one
   const { workload } = pod
   const main = all.find((other) => other.name === pod.name)!
   const data = chooseDataFolder(
     main.folders,
-    all.flatMap((other) => other.folders),
+    all.flatMap((other) => (other.pod === pod && other.kind === 'init' ? [] : other.folders)),
   )
+  const isJobPart = workload.isJob && workload.spec.containers.includes(container)
   const { fsGroup } = workload.spec.securityContext
   return {
     pod: pod.name,
-    group: isInit ? name : workload.name,
+    group: kind === 'main' ? workload.name : name,
     isRestarted: workload.isRestarted,
-    dataFolder: isInit ? undefined : data?.to,
+    dataFolder: kind === 'main' ? data?.to : undefined,
     probe,
     settings: {
       texts,
@@ -210,8 +227,9 @@ const describeContainer = (
         .filter((folder) => folder !== data)
         .map((folder) => toVolumeMount(folder, data)),
       emptyVolumes: fsGroup === undefined ? {} : { gid: fsGroup },
-      ...(isInit ? { prepares: pod.name } : { portRedirects: listRedirects(pod, services) }),
-      ...((isInit || workload.isJob) && { isOneShot: true }),
+      ...(kind === 'main' ? { portRedirects: listRedirects(pod, services) } : { joins: pod.name }),
+      ...(kind === 'init' && { isOneShot: true }),
+      ...(isJobPart && (workload.cron ?? { isOneShot: true })),
     },
   }
 }
@@ -221,7 +239,7 @@ const listCalls = (
   services: readonly Service[],
 ): readonly Dependency[] => {
   const calls = new Map<string, Dependency>()
-  for (const { pod, configuration } of all.filter(({ isInit }) => !isInit)) {
+  for (const { pod, configuration } of all.filter(({ kind }) => kind !== 'init')) {
     // A host name follows `//`, `@`, `=`, a comma or a space. So `redis://cache/db` names only `cache`.
     const matches = configuration.matchAll(/(?<=^|\/\/|[@=,\s"'])[a-z\d-]+(?![\w-]|:\/\/)/g)
     const hosts = new Set(Array.from(matches, ([host]) => host))

@@ -14,10 +14,14 @@ interface HttpProbe {
   readonly headers: Readonly<Record<string, string>>
 }
 
-export type Probe =
+export type Probe = (
   | { readonly kind: 'exec'; readonly argv: readonly string[] }
   | { readonly kind: 'tcp'; readonly port: number }
   | HttpProbe
+) & {
+  /** For a sidecar: the container that has the pod's address. */
+  readonly pod?: string
+}
 
 /** Without a timeout, a probe of a partitioned pod hangs while the kernel backs off. */
 const TIMEOUT_MS = 5000
@@ -28,19 +32,21 @@ export const runProbes = async (
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> => {
-  const probed = [...cluster.nodes, ...(cluster.helpers ?? [])].filter(({ name }) =>
-    Object.hasOwn(probes, name),
-  )
-  await Promise.all(probed.map((node) => runProbe(probes[node.name]!, node, cluster, signal)))
+  const all = [...cluster.nodes, ...(cluster.helpers ?? [])]
+  const probing = all.flatMap((node) => {
+    if (!Object.hasOwn(probes, node.name)) return []
+    const probe = probes[node.name]!
+    if (probe.kind === 'exec') return cluster.exec(node.name, probe.argv)
+    return probePort(probe, all.find(({ name }) => name === probe.pod) ?? node, signal)
+  })
+  await Promise.all(probing)
 }
 
-const runProbe = async (
-  probe: Probe,
+const probePort = async (
+  probe: Exclude<Probe, { readonly kind: 'exec' }>,
   node: ClusterNode,
-  cluster: Cluster,
   signal: AbortSignal,
 ): Promise<unknown> => {
-  if (probe.kind === 'exec') return cluster.exec(node.name, probe.argv)
   const endpoint = node.endpoint(probe.port)
   const probing =
     probe.kind === 'tcp' ? probeTcp(endpoint, signal) : probeHttp(probe, endpoint, signal)

@@ -204,7 +204,7 @@ export const podSchema = z.object({
 })
 export type PodTemplate = z.infer<typeof podSchema>
 
-/** A Deployment, StatefulSet, ReplicaSet, DaemonSet or Job. */
+/** A Deployment, StatefulSet, ReplicaSet, DaemonSet or Job, or the `jobTemplate` of a CronJob. */
 export const controllerSchema = z.object({
   spec: z.object({
     template: podSchema,
@@ -218,6 +218,15 @@ export const controllerSchema = z.object({
     completionMode: optional(z.string()),
     backoffLimit: optional(natural),
     suspend: flag,
+  }),
+})
+
+export const cronJobSchema = z.object({
+  spec: z.object({
+    schedule: z.string(),
+    timeZone: optional(z.string()),
+    suspend: flag,
+    jobTemplate: z.unknown(),
   }),
 })
 

@@ -4,9 +4,9 @@
  */
 import type { PortRedirect } from '../../plugin/container.ts'
 import type { ManifestObject } from './objects.ts'
-import { type Container, nameSchema, networkServiceSchema } from './schema.ts'
+import { nameSchema, networkServiceSchema } from './schema.ts'
 import type { AddNotice } from './support.ts'
-import type { Pod } from './workloads.ts'
+import { listRunningContainers, type Pod } from './workloads.ts'
 
 export type Service = ReturnType<typeof readServices>[number]
 
@@ -63,16 +63,21 @@ export const listDnsNames = (pod: Pod, services: readonly Service[]): readonly s
 export const findDomain = ({ subdomain, workload }: Pod): string | undefined =>
   subdomain && listForms(subdomain, workload.namespace).at(-1)
 
-/** Returns the number of a port, or undefined if the container has no port of that name. */
-export const findPort = ({ ports }: Container, port: string | number): number | undefined =>
-  typeof port === 'number' ? port : ports.find(({ name }) => name === port)?.containerPort
+const listDeclaredPorts = ({ workload }: Pod) =>
+  listRunningContainers(workload).flatMap(({ ports }) => ports)
+
+/** Returns the number of a port, or undefined if the pod has no port of that name. */
+export const findPort = (pod: Pod, port: string | number): number | undefined =>
+  typeof port === 'number'
+    ? port
+    : listDeclaredPorts(pod).find(({ name }) => name === port)?.containerPort
 
 const listRoutes = (pod: Pod, services: readonly Service[]) =>
   services
     .filter(({ pods }) => pods.includes(pod))
     .flatMap(({ ports, place, isHeadless }) =>
       ports.flatMap(({ port, targetPort = port, protocol }, at) => {
-        const to = findPort(pod.workload.spec.containers[0]!, targetPort)
+        const to = findPort(pod, targetPort)
         if (to === undefined) return []
         // Clients of a headless Service connect to the pods directly, so its `port` has no effect.
         const route: PortRedirect = {
@@ -84,11 +89,9 @@ const listRoutes = (pod: Pod, services: readonly Service[]) =>
       }),
     )
 
-/** The TCP ports on which a pod listens, according to its container and its Services. */
+/** The TCP ports on which a pod listens, according to its containers and its Services. */
 export const listPorts = (pod: Pod, services: readonly Service[]): readonly number[] => {
-  const declared = pod.workload.spec.containers[0]!.ports.filter(
-    ({ protocol = 'TCP' }) => protocol === 'TCP',
-  )
+  const declared = listDeclaredPorts(pod).filter(({ protocol = 'TCP' }) => protocol === 'TCP')
   const targets = listRoutes(pod, services).flatMap(({ route }) =>
     route.protocol === 'tcp' ? route.to : [],
   )

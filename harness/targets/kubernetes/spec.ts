@@ -7,10 +7,10 @@ import type { Probe } from './probes.ts'
 /** Stands for a pod's address until the run has its network. */
 export const POD_ADDRESS = '{schism:pod-address}'
 
-/** The main container of a pod, or one of its init containers. */
+/** One container of a pod. */
 export interface PodContainer {
   readonly pod: string
-  /** The name by which users refer to it: the workload's, or its own if it is an init container. */
+  /** The name by which users refer to it: the workload's, or its own if it is not the main container. */
   readonly group: string
   readonly isRestarted: boolean
   readonly dataFolder: string | undefined
@@ -24,7 +24,8 @@ export const completeSpec = (
   peers: readonly Peer[],
 ): NodeSpec => {
   const { pod, isRestarted, dataFolder, settings } = container
-  const policy = settings.isOneShot ? 'on-failure' : 'always'
+  const isJob = settings.isOneShot || settings.schedule !== undefined
+  const policy = isJob ? 'on-failure' : 'always'
   const complete: NodeSpec = {
     ...spec,
     ...omitUndefined({ dataFolder }),
@@ -33,7 +34,7 @@ export const completeSpec = (
       ...spec.settings,
       ...settings,
       restart: isRestarted ? policy : 'no',
-      ...(settings.isOneShot && { mayFinish: true }),
+      ...(isJob && { mayFinish: true }),
     },
   }
   const { address } = peers.find(({ name }) => name === pod)!
@@ -46,9 +47,9 @@ export const listProbes = (
   checked: readonly { readonly name: string }[],
 ): Readonly<Record<string, Probe>> =>
   Object.fromEntries(
-    [...containers].flatMap(([name, { probe }]) =>
+    [...containers].flatMap(([name, { pod, probe }]) =>
       probe === undefined || (probe.kind === 'exec' && checked.some((one) => one.name === name))
         ? []
-        : [[name, probe]],
+        : [[name, pod === name ? probe : { ...probe, pod }]],
     ),
   )

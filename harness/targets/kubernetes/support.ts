@@ -12,12 +12,12 @@ const words = (text: string): readonly string[] => text.split(/\s+/)
 const BUILT_IN_GROUP = /^(|apps|batch|policy|autoscaling|extensions|.*\.k8s\.io)$/
 
 const USED =
-  words(`Deployment StatefulSet ReplicaSet DaemonSet Job Pod Service ConfigMap Secret PersistentVolumeClaim
+  words(`Deployment StatefulSet ReplicaSet DaemonSet Job CronJob Pod Service ConfigMap Secret PersistentVolumeClaim
   ServiceAccount Role ClusterRole RoleBinding ClusterRoleBinding`)
 
 /** The pods run without these. */
 const IGNORED =
-  words(`Ingress IngressClass NetworkPolicy PodDisruptionBudget HorizontalPodAutoscaler CronJob Namespace
+  words(`Ingress IngressClass NetworkPolicy PodDisruptionBudget HorizontalPodAutoscaler Namespace
   PersistentVolume StorageClass PriorityClass RuntimeClass PodSecurityPolicy ResourceQuota LimitRange Endpoints EndpointSlice`)
 
 /** Custom resources for monitoring, autoscaling and traffic from outside. */
@@ -73,16 +73,6 @@ export const findObject = (
 /** @throws UsageError if the workload's pods would not behave as they do in a cluster */
 export const checkWorkload = (workload: Workload, objects: readonly ManifestObject[]): void => {
   const { spec, place } = workload
-  const running = [
-    ...spec.containers,
-    ...spec.initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always'),
-  ]
-  if (running.length > 1)
-    throw place
-      .at('containers')
-      .error(
-        `the containers ${running.map(({ name }) => name).join(', ')} share localhost; expected one container, so turn the sidecars off`,
-      )
   for (const key of ['hostNetwork', 'hostPID', 'hostIPC'] as const)
     if (spec[key])
       throw place.at(key).error('containers are isolated from this machine; expected false')

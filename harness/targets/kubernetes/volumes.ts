@@ -172,21 +172,17 @@ const isSame = (a: Folder, b: Folder): boolean => a.volume === b.volume && a.par
 
 /**
  * Chooses the folder on which disk faults act: the pod's first claim, or else an `emptyDir` that looks like data, which
- * charts use when persistence is off. A folder that another pod mounts does not qualify, because a fault must affect one node.
+ * charts use when persistence is off. A folder that another pod or a sidecar mounts does not qualify, because a fault must affect
+ * one node.
  * @param own the folders of the pod's main container
+ * @param all the folders of all containers, except the pod's init containers
  */
 export const chooseDataFolder = (
   own: readonly Folder[],
   all: readonly Folder[],
 ): Folder | undefined => {
   const candidates = own.filter(
-    (folder) =>
-      !all.some(
-        (other) =>
-          other !== folder &&
-          isSame(other, folder) &&
-          (other.pod !== folder.pod || own.includes(other)),
-      ),
+    (folder) => !all.some((other) => other !== folder && isSame(other, folder)),
   )
   return (
     candidates.find(({ kind }) => kind === 'claim') ??

@@ -1,6 +1,17 @@
 /** Lists the pods that Kubernetes' controllers would create. The pods of `web` are `web-0`, `web-1`, and so on. */
+import { omitUndefined } from '../../../results/defined.ts'
+import { findNextStart } from '../../base/cron.ts'
+import { messageOf } from '../../base/errors.ts'
+import type { CronSchedule } from '../../plugin/container.ts'
 import type { ManifestObject, ManifestValue } from './objects.ts'
-import { controllerSchema, nameSchema, type PodTemplate, podSchema } from './schema.ts'
+import {
+  type Container,
+  controllerSchema,
+  cronJobSchema,
+  nameSchema,
+  type PodTemplate,
+  podSchema,
+} from './schema.ts'
 
 export interface Workload {
   readonly object: ManifestObject
@@ -14,6 +25,8 @@ export interface Workload {
   /** Whether its pods run to completion. */
   readonly isJob: boolean
   readonly isRestarted: boolean
+  /** When the pods of a CronJob start, and how often they are tried again. */
+  readonly cron?: { readonly schedule: CronSchedule; readonly maxRestarts: number }
   /** Whether each pod waits until the previous one is ready. */
   readonly isOrdered: boolean
   /** The names of the volumes for which each pod gets its own claim. */
@@ -30,7 +43,10 @@ export interface Pod extends Readonly<PodTemplate['metadata']> {
   readonly workload: Workload
 }
 
-const CONTROLLERS = ['Deployment', 'StatefulSet', 'ReplicaSet', 'DaemonSet', 'Job']
+const CONTROLLERS = ['Deployment', 'StatefulSet', 'ReplicaSet', 'DaemonSet', 'Job', 'CronJob']
+
+/** Kubernetes' default. */
+const BACKOFF_LIMIT = 6
 
 export const isWorkload = ({ kind }: ManifestObject): boolean =>
   kind === 'Pod' || CONTROLLERS.includes(kind)
@@ -47,13 +63,45 @@ export const listPods = (object: ManifestObject): readonly Pod[] => {
       describePod(name, template, { ...describeWorkload(object, template, place), ...traits }),
     ]
   }
+  if (kind !== 'CronJob') return listControlledPods(object, place, value)
+  const { jobTemplate, suspend, ...times } = place.parse(cronJobSchema, value).spec
+  const schedule = { cron: times.schedule, ...omitUndefined({ timeZone: times.timeZone }) }
+  try {
+    findNextStart(schedule, 0)
+  } catch (error) {
+    const found = JSON.stringify(Object.values(schedule).join(' '))
+    throw place
+      .at('spec', 'schedule')
+      .error(
+        `found ${found}, expected five fields of cron and a known time zone: ${messageOf(error)}`,
+      )
+  }
+  return suspend
+    ? []
+    : listControlledPods(object, place.at('spec', 'jobTemplate'), jobTemplate, schedule)
+}
+
+/** A pod's main container and its sidecars. */
+export const listRunningContainers = ({ spec }: Workload): readonly Container[] => [
+  ...spec.containers,
+  ...spec.initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always'),
+]
+
+const listControlledPods = (
+  object: ManifestObject,
+  place: ManifestValue,
+  value: unknown,
+  schedule?: CronSchedule,
+): readonly Pod[] => {
+  const { kind, name } = object
   const { spec } = place.parse(controllerSchema, value)
-  const { template, replicas = 1 } = spec
-  const isJob = kind === 'Job'
+  const { template, replicas = 1, backoffLimit = BACKOFF_LIMIT } = spec
+  const isJob = kind.endsWith('Job')
   const workload: Workload = {
     ...describeWorkload(object, template, place.at('spec', 'template')),
+    ...(schedule && { cron: { schedule, maxRestarts: backoffLimit } }),
     isJob,
-    isRestarted: spec.backoffLimit !== 0,
+    isRestarted: backoffLimit !== 0,
     isOrdered: kind === 'StatefulSet' && spec.podManagementPolicy !== 'Parallel',
     claimTemplates: spec.volumeClaimTemplates.map(({ metadata }) => metadata.name),
   }

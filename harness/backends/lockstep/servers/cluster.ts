@@ -192,6 +192,8 @@ class ServerCluster {
 
   private watchNodes(observe: (observation: Observation) => void): ExitSubscription {
     this.observe = observe
+    const { supervisor, clock } = this.lockstep
+    this.supervision.startSchedules(supervisor.startDate.getTime() + clock.now() / 1e6, observe)
     for (const { lastExit, plan } of this.all)
       if (lastExit && plan.spec.settings?.restart) this.supervision.handleExit(lastExit, observe)
     const stop = (): void => {

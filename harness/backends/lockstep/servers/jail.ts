@@ -113,9 +113,12 @@ const listNames = ({ peer, spec }: JailPlan): readonly string[] => {
   ]
 }
 
-/** An init container has the host name of the container that it prepares, so that name resolves to the other's address. */
+/** The jail whose network and host name a jail uses. */
+const findPod = (plan: JailPlan, all: readonly JailPlan[]): JailPlan =>
+  all.find(({ peer }) => peer.name === plan.spec.settings?.joins) ?? plan
+
 const findHostname = (plan: JailPlan, all: readonly JailPlan[]): string => {
-  const { peer, spec } = all.find(({ peer }) => peer.name === plan.spec.settings?.prepares) ?? plan
+  const { peer, spec } = findPod(plan, all)
   return spec.settings?.hostname ?? peer.name
 }
 
@@ -233,6 +236,8 @@ export const createJail = (
     hasOpenInput: openInput === true,
     isReadOnly: readOnly === true,
   })
+  const pod = all.indexOf(findPod(plan, all))
+  if (pod !== node) supervisor.send('join_network', { node, owner: pod })
   for (const { from, to } of portRedirects) supervisor.send('redirect_port', { node, from, to })
   for (const name of listNames(plan)) supervisor.send('add_host_name', { node, name })
 

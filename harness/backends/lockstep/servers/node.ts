@@ -32,6 +32,7 @@ export class ServerNode implements StartingNode {
   readonly name: string
   readonly address: string
   readonly restartPolicy: RestartPolicy | undefined
+  readonly maxRestarts: number | undefined
   readonly isOneShot: true | undefined
   readonly mayFinish: true | undefined
   readonly log: NodeLog
@@ -55,6 +56,7 @@ export class ServerNode implements StartingNode {
     this.name = plan.peer.name
     this.address = plan.peer.address
     this.restartPolicy = chooseRestartPolicy(plan.spec)
+    this.maxRestarts = plan.spec.settings?.maxRestarts
     this.isOneShot = plan.spec.settings?.isOneShot
     this.mayFinish = plan.spec.settings?.mayFinish
     this.log = new NodeLog(context.clock, (text) => context.onLine({ node: this.name, text }))

@@ -24,7 +24,7 @@ export const startInOrder = async (
       await startOnce(findNode(nodes, name))
       await awaitState(findNode(nodes, name), until, waiting)
     }
-    await node.start()
+    if (node.plan.spec.settings?.schedule === undefined) await node.start()
   }
   const startOnce = (node: ServerNode): Promise<void> => {
     if (!starts.has(node)) starts.set(node, start(node))

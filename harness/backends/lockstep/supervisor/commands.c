@@ -67,6 +67,8 @@ SERVE(create_jail) {
                                       in.memory, in.has_open_input, in.is_read_only});
 }
 
+SERVE(join_network) { in.node->jail->network_node = in.owner; }
+
 SERVE(redirect_port) {
   PortRedirect *redirect = resize(NULL, sizeof *redirect);
   *redirect = (PortRedirect){in.node->jail->redirects, in.from, in.to};

@@ -148,7 +148,7 @@ static void begin_handshake(const Thread *thread, int socket, const Node *server
   **last = (Handshake){.pid = thread->process->pid,
                        .fd = argument(thread, 0),
                        .inode = read_inode(socket),
-                       .client = thread->process->tree->node,
+                       .client = find_network_node(thread->process),
                        .server = server,
                        .port = follow_redirect(server, port)};
   send_syn(*last);
@@ -195,7 +195,7 @@ static void connect_within_node(Thread *thread, const Target *socket) {
 }
 
 void handle_connect(Thread *thread) {
-  const Node *own = thread->process->tree->node;
+  const Node *own = find_network_node(thread->process);
   const Target *socket = find_target(thread);
   struct sockaddr_in6 address = {0};
   size_t size = earlier((unsigned)argument(thread, 2), sizeof address);
@@ -214,7 +214,7 @@ void handle_connect(Thread *thread) {
 
 /* Shows the server's port in place of the relay's. */
 void handle_getpeername(Thread *thread) {
-  const Node *node = thread->process->tree->node;
+  const Node *node = find_network_node(thread->process);
   struct sockaddr_in peer;
   if (!node->jail || run_call(thread, thread->registers) != 0) return;
   if (!peek(thread, argument(thread, 1), &peer, sizeof peer) || peer.sin_family == AF_UNIX) return;

@@ -190,7 +190,7 @@ static long send_call(const Thread *thread, int socket) {
   do {
     message.data = data + sent;
     message.size = earlier(segment, size - sent);
-    int error = send_message(thread->process->tree->node, socket, message);
+    int error = send_message(find_network_node(thread->process), socket, message);
     if (error) return error;
   } while ((sent += segment) < size);
   return size;
@@ -212,7 +212,7 @@ static long send_batch(const Thread *thread, int socket) {
 
 /* Call this for each write to a UDP socket. Returns whether it has completed the call. */
 bool send_datagrams(Thread *thread, int socket) {
-  const Node *node = thread->process->tree->node;
+  const Node *node = find_network_node(thread->process);
   ensure_port(node, socket);
   if (thread->registers.call == SYS_sendmmsg) {
     answer(thread, send_batch(thread, socket));

@@ -110,6 +110,7 @@ static void mount_root(Node *node, const char *image) {
 void create_jail(Node *node, JailSettings settings) {
   Jail *jail = node->jail = resize(NULL, sizeof *jail);
   *jail = (Jail){settings, SANDBOX};
+  jail->network_node = node;
   mount_count++;
   jail->settings.hostname = strndup(settings.hostname, HOST_NAME_MAX);
   jail->settings.image = strdup(settings.image);

@@ -21,8 +21,9 @@ typedef struct PortRedirect {
 typedef struct Jail {
   JailSettings settings;
   char root[64];
-  Process *first; /* process 1, or NULL while the node is down */
-  int network;    /* its namespace */
+  Process *first;           /* process 1, or NULL while the node is down */
+  int network;              /* its namespace */
+  const Node *network_node; /* whose network its processes use: its own, or that of its pod */
   int relay_listener, raw_socket;
   PortRedirect *redirects;
 } Jail;

@@ -19,6 +19,12 @@
 static inline uint32_t address_of(const Node *node) { return SUBNET + (node - nodes) + 1; }
 static inline bool is_in_subnet(uint32_t host) { return (host | 0xff) == SUBNET_BROADCAST; }
 
+/* The node whose address and ports a process has. All containers of a pod share them. */
+static inline const Node *find_network_node(const Process *process) {
+  const Node *node = process->tree->node;
+  return node->jail ? node->jail->network_node : node;
+}
+
 typedef struct {
   uint32_t host;
   int port;

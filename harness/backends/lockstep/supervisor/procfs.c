@@ -120,7 +120,7 @@ PRINTER(print_sockets) {
   SocketRow row;
   copy_line(out, real, "");
   for (const char *line = real; (line = strchr(line, '\n')); line++)
-    if (read_socket_row(reader->process->tree->node, line + 1, &row))
+    if (read_socket_row(find_network_node(reader->process), line + 1, &row))
       append(&rows, &row, sizeof row);
   size_t count = rows.size / sizeof row;
   if (count > 0) qsort(rows.data, count, sizeof row, (__compar_fn_t)strcmp);

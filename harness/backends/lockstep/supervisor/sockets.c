@@ -107,7 +107,7 @@ static bool bind_free_name(const Node *node, int socket) {
 }
 
 void handle_bind(Thread *thread) {
-  const Node *node = thread->process->tree->node;
+  const Node *node = find_network_node(thread->process);
   const Target *socket = find_target(thread);
   struct sockaddr_in6 address = {0};
   size_t size = earlier((unsigned)argument(thread, 2), sizeof address);
@@ -123,12 +123,13 @@ void handle_bind(Thread *thread) {
 
 void handle_listen(Thread *thread) {
   const Target *socket = find_target(thread);
-  if (socket && !is_udp(socket->copy)) ensure_port(thread->process->tree->node, socket->copy);
+  if (socket && !is_udp(socket->copy))
+    ensure_port(find_network_node(thread->process), socket->copy);
 }
 
 /* The filter traps only SO_REUSEPORT. */
 void handle_setsockopt(Thread *thread) {
-  find_ports(thread->process->tree->node)->has_shared_ports |=
+  find_ports(find_network_node(thread->process))->has_shared_ports |=
       (int)argument(thread, 1) == SOL_SOCKET;
 }
 
@@ -153,7 +154,7 @@ static void add_if_it_matches(Sockets *found, int copy, int port, Endpoint peer)
 static Sockets borrow_sockets(const Node *node, int port, Endpoint peer) {
   Sockets found = {.count = 0};
   FOR_EACH(Process, process, processes) {
-    if (process->has_ended || process->tree->node->jail != node->jail) continue;
+    if (process->has_ended || find_network_node(process)->jail != node->jail) continue;
     char path[32];
     snprintf(path, sizeof path, "/proc/%d/fd", process->pid);
     DIR *folder = opendir(path);
