@@ -3,12 +3,17 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Call } from '../../../checkers/core/history/history.ts'
 import { FAILED_ASSERTION } from '../../../checkers/data-types/invariants/calls.ts'
+import type { RunRecord } from '../../../results/run.ts'
 import { type PlannedCall, toPlannedCall } from '../../../results/schedule.ts'
 import { runStore } from '../../../workloads/testing/whole-run.ts'
 import { Refused } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
 import { RunRecorder } from '../../executor/run-recorder.ts'
 import { Progress } from '../../run/progress.ts'
+import { exactStrategy } from '../../search/minimize/exact-passes.ts'
+import { type CandidateRunner, Minimizer } from '../../search/minimize/minimizer.ts'
+import { withCalls } from '../../search/minimize/reductions.ts'
+import type { Violation } from '../../search/minimize/violation.ts'
 import { SampledRun } from '../../search/sweep/call-sets.ts'
 import { toSchedule, toScript } from '../../search/sweep/script.ts'
 import { defineTest, type InputContext, idempotent } from './index.ts'
@@ -84,6 +89,40 @@ const play = async (shape: Shape, seed: number, calls?: readonly PlannedCall[]) 
 
 const toPlan = (calls: readonly PlannedCall[]) => calls.map((call) => toPlannedCall(call, call.at))
 
+const MINIMIZER_RUNS = 4
+
+/** Runs the minimizer as if a random call had failed, and as if a third of its candidates showed that again. */
+const minimize = async (
+  sample: readonly PlannedCall[],
+  seed: number,
+  check: (calls: readonly PlannedCall[]) => Promise<void>,
+): Promise<void> => {
+  const chance = random(seed).fork('minimizer')
+  const toViolation = (run: RunRecord) => {
+    const calls = run.schedule.calls!.map((call, index) => ({ ...call, index }))
+    const anomaly = { ops: [chance.pick(calls).index] }
+    return { run, calls, anomaly, executed: { executed: [] } } as unknown as Violation
+  }
+  let runs = 0
+  const candidates: CandidateRunner = {
+    isPossible: () => true,
+    execute: async (all, isEnough, onResult) => {
+      // A pass without any candidate must end, too.
+      runs += 0.01
+      for (const run of all) {
+        runs++
+        await check(run.schedule.calls!)
+        onResult(run, chance.int(1, 3) === 1 && toViolation(run))
+        if (isEnough()) return
+      }
+    },
+  }
+  const first = withCalls({ seed, schedule: { episodes: [] } } as unknown as RunRecord, sample)
+  const options = { system: {} as never, candidates, now: () => runs, until: MINIMIZER_RUNS }
+  await new Minimizer(toViolation(first), exactStrategy, options).run()
+  expect(runs).toBeGreaterThanOrEqual(1)
+}
+
 const shapes = fc.record({
   steps: fc.array(
     fc.record({
@@ -96,7 +135,7 @@ const shapes = fc.record({
   isRetried: fc.boolean(),
 })
 
-test('no small run of the search, and no part or order of a run, blames a correct store', async () => {
+test('no run of the search or the minimizer, and no other order of a run, blames a correct store', async () => {
   const property = fc.asyncProperty(shapes, fc.nat(1000), async (shape, seed) => {
     const sample = await play(shape, seed)
     const searched = new SampledRun(sample.calls, []).chooseSets().map((set) => {
@@ -106,12 +145,13 @@ test('no small run of the search, and no part or order of a run, blames a correc
       return toSchedule({ ...script, calls }, script.fromS + 0.1).schedule.calls!
     })
     const chance = random(seed)
-    const minimized = [0.2, 0.7].map((share) => sample.calls.filter(() => chance.float() < share))
     const mixed = sample.calls.map(({ at }) => toPlannedCall(chance.pick(sample.calls), at))
-    for (const calls of [...searched, ...minimized, mixed]) {
+    const check = async (calls: readonly PlannedCall[]): Promise<void> => {
       const { verdict } = await play(shape, seed + 1, toPlan(calls))
       expect([verdict.anomalies, verdict.outcome === 'error']).toEqual([[], false])
     }
+    for (const calls of [...searched, mixed]) await check(calls)
+    await minimize(sample.calls, seed, check)
   })
   await fc.assert(property, { numRuns: 20 })
 })
