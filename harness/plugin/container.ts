@@ -158,6 +158,8 @@ export interface OwnedText {
 export interface VolumeMount {
   readonly name: string
   readonly to: string
+  /** The volume starts without the image's files at that path, as a bind mount does. */
+  readonly hidesImage?: true
   /** The volume is the data folder of the container `name`, which this container `joins`. */
   readonly isDataFolder?: true
 }

@@ -40,7 +40,7 @@ services:
     expose: [80]
     scale: 2
     volumes:
-      - data:/var/lib/own
+      - /var/lib/own
       - shared:/shared
       - ./conf:/etc/own
       - ./read-only.txt:/read-only.txt:ro
@@ -116,7 +116,7 @@ describe('services of a compose file in containers', () => {
     ).toBe('minetheirssecret')
     await inNode('node-1', 'echo changed > /etc/own/own.conf')
     expect(readFileSync(join(folder, 'conf', 'own.conf'), 'utf8')).toBe('mine')
-    expect(await inNode('node-2', 'cat /etc/own/own.conf')).toBe('mine')
+    expect(await inNode('node-2', 'cat /etc/own/own.conf')).toBe('changed')
     await expect(inNode('node-1', 'echo x > /read-only.txt')).rejects.toThrow(/Read-only/)
     await inNode('node-1', 'echo two > /shared/by-node')
     expect(await inNode('node-2', 'cat /shared/by-node')).toBe('two')

@@ -263,7 +263,7 @@ const createContainer = (
             describeMount(
               containerName(runId, shared.isDataFolder ? shared.name : `volume-${shared.name}`),
               shared.to,
-              { labels, isEmpty },
+              { labels, isEmpty: isEmpty || shared.hidesImage === true },
             ),
           ),
           ...local.mounts,

@@ -90,6 +90,8 @@ export const startNodes = (
     const start = async (): Promise<CreatedNode> => {
       const { node, spec } = await created.get(peer.name)!
       if ((nth >= own.length && !isHelper) || spec.settings?.schedule) return { node, spec }
+      // Another container may still be filling a shared volume.
+      if (spec.settings?.volumes?.length) await Promise.all(created.values())
       for (const after of spec.settings?.after ?? [])
         await awaitNode(after, await started.get(after.name)!, running, request)
       await callEngine(`start ${node.name}`, () => node.engine.getContainer(node.container).start())

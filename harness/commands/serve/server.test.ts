@@ -209,7 +209,7 @@ describe('stored runs', () => {
       'c-unfinished',
       'b-register',
     ])
-    expect(await ids('workload=register&since=2030-01-01')).toEqual([])
+    expect(await ids('workload=register&since=9999-01-01')).toEqual([])
   })
 
   test('have endpoints for their details, for runs with the same configuration, and for comparison', async () => {

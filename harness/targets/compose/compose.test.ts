@@ -168,8 +168,9 @@ describe('a compose file', () => {
     const spec = start(one, 'a')
     expect(spec.settings?.copies?.map(({ to }) => to)).toEqual(['/etc/a.conf', '/srv'])
     expect(spec.settings?.binds).toEqual([{ from: join(folder, 'node.conf'), to: '/b.conf' }])
-    expect(spec.dataFolder).toBe('/srv')
-    expect(spec.settings?.volumes).toEqual([{ name: 'a-2', to: '/data' }])
+    // Disk faults act on the folder that starts empty, because the other one holds the user's files.
+    expect(spec.dataFolder).toBe('/data')
+    expect(spec.settings?.volumes).toEqual([{ name: 'a-2', to: '/srv' }])
   })
 
   test("the engine's socket and kernel files are left out, even if this machine lacks them", () => {
@@ -237,13 +238,12 @@ services:
 test('reports each volume that the run mounts differently than the file says', () => {
   writeFileSync(join(folder, 'some.conf'), '')
   const file = compose(
-    'services: {a: {image: a, scale: 2, volumes: ["d:/d", "e:/e", "/dev/null:/s", "./some.conf:/c"]}, b: {volumes: ["e:/e"]}}',
+    'services: {a: {image: a, volumes: ["d:/d", "e:/e", "/dev/null:/s", "./some.conf:/c"]}, b: {volumes: ["e:/e"]}}',
   )
   reportVolumeDifferences(file, { service: 'a', node: 'a', participants: ['a', 'b'] })
   expect(file.remarks.map((line) => line.replace(/^.*yml: service a: /, ''))).toEqual([
     expect.stringMatching(/^containers use a copy of .*some\.conf, so changes to \/c are lost/),
     'disk faults do not affect /e, only /d',
-    'each container has its own volume d',
     '/dev/null is not mounted, because containers get no sockets, devices or kernel files of the host',
   ])
 })

@@ -23,6 +23,10 @@ const endTwice = (code: number) =>
 
 const waitFor = (name: string, condition: string) => ({ depends_on: { [name]: { condition } } })
 
+const mount = (volume: string) => ({ volumes: ['shared:/shared', volume] })
+const awaitFiles = (path: string, count: number) =>
+  `until [ $(ls ${path} | wc -l) = ${count} ]; do sleep 0.2; done`
+
 /** For each row: its services, and what they say. */
 const rows = (
   image: string,
@@ -44,6 +48,26 @@ const rows = (
   retry: [
     { retry: service('retry', 'n=$(count); say try $n; [ $n = 2 ]', { restart: 'on-failure' }) },
     ['try 1', 'try 2'],
+  ],
+  folder: [
+    {
+      reader: service(
+        'folder',
+        `say $(cat /in/old); ${awaitFiles('/in/new', 1)}; say new; ${STAY}`,
+        mount('./box:/in:ro'),
+      ),
+      writer: service('folder', `touch /out/new; ${STAY}`, mount('./box:/out')),
+    },
+    ['new', 'old'],
+  ],
+  volume: [
+    {
+      twins: service('volume', `mktemp -p /own; ${awaitFiles('/own', 2)}; say both; ${STAY}`, {
+        ...mount('twins:/own'),
+        deploy: { replicas: 2 },
+      }),
+    },
+    ['both', 'both'],
   ],
   job: [{ job: service('job', endTwice(0)) }, ['start 1']],
   order: [
@@ -137,12 +161,14 @@ test('the services of a project observe the same under Docker Compose, in contai
   const project = {
     name,
     services,
-    volumes: { shared: {} },
+    volumes: { shared: {}, twins: {} },
     networks: { default: { internal: true } },
   }
   writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify(project))
   writeFileSync(join(cwd, 'Dockerfile'), 'FROM schism/base:bookworm\nENV BUILT=yes\n')
   writeFileSync(join(cwd, 'test.mjs'), TEST)
+  mkdirSync(join(cwd, 'box'))
+  writeFileSync(join(cwd, 'box/old'), 'old')
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(root, join(cwd, 'node_modules/schism'))
 

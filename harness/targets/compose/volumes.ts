@@ -1,9 +1,10 @@
 /**
- * Decides where the services store their data. If only one service mounts a volume, each container gets its own, so that a
- * disk fault affects one node. A volume mounted by several services is shared. Writable bind mounts are copied into the
- * container, because a test must not change the user's files.
+ * Decides where the services store their data. Containers that the file gives one volume or one writable folder share it. Any other
+ * is a container's own, so that a disk fault can affect it. Writable bind mounts are copies, because a test must not change the
+ * user's files.
  */
 
+import { createHash } from 'node:crypto'
 import { type Stats, statSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
 import { splitAtColons } from '../../../results/platform.ts'
@@ -32,7 +33,10 @@ export interface ServiceContainer {
 
 export const planStorage = (file: ComposeProject, place: ServiceContainer) => {
   const kept = mountsOf(file, place.service).map((mount) => planMount(file, mount, place))
-  const own = kept.flatMap((one) => (one.own === undefined ? [] : [one.own]))
+  // A copied folder more often holds the code than the data.
+  const own = kept
+    .toSorted((a, b) => Number('copy' in a) - Number('copy' in b))
+    .flatMap((one) => one.own ?? [])
   const [dataFolder, ...further] = own
   const memory = (file.service(place.service).tmpfs ?? []).map((entry) => {
     const [to, options = ''] = splitAtColons(entry)
@@ -80,8 +84,8 @@ const planMount = (file: ComposeProject, mount: Mount, place: ServiceContainer):
   const { kind, from, to, readOnly, options = '' } = mount
   if (kind === 'tmpfs') return { memory: { to, options } }
   if (kind === 'volume')
-    return from !== undefined && isShared(file, from, place)
-      ? { shared: { name: from, to } }
+    return isShared(file, listSharers(file, mount, place))
+      ? { shared: { name: from!, to } }
       : { own: to }
   // Recover the path as it was written: on Windows, path resolution has turned `/proc` into `C:\proc`.
   const written = from!.replace(/^[a-z]:/i, '').replaceAll('\\', '/')
@@ -90,11 +94,36 @@ const planMount = (file: ComposeProject, mount: Mount, place: ServiceContainer):
   const found = findSource(file, from!, place)
   if (found === undefined && TIME_ZONE.test(written))
     return { leftOut: 'this machine has no such file' }
+  const shared = found?.isDirectory() === false ? undefined : shareFolder(file, mount, place)
+  if (shared !== undefined) return found ? shared : { shared: shared.shared, isMissing: true }
   if (found === undefined) return { own: to, isMissing: true }
   if (!found.isDirectory() && !found.isFile())
     return { leftOut: 'it is neither a file nor a folder' }
   if (readOnly) return { bind: { from: from!, to } }
   return { ...(found.isDirectory() ? { own: to } : {}), copy: { from: from!, to } }
+}
+
+/** Makes one volume of a local folder that several containers mount, if one may write to it. The first of them fills it. */
+const shareFolder = (file: ComposeProject, mount: Mount, place: ServiceContainer) => {
+  const sharers = listSharers(file, mount, place)
+  if (!isShared(file, sharers) || sharers.every(({ readOnly }) => readOnly)) return undefined
+  // A copy of another local file inside the folder would show in all containers.
+  const hasInnerCopy = sharers.some(({ service, to }) =>
+    mountsOf(file, service).some(
+      (inner) =>
+        inner.kind === 'bind' &&
+        !inner.readOnly &&
+        inner.to.startsWith(`${to}/`) &&
+        findSource(file, inner.from!, place)?.isFile(),
+    ),
+  )
+  if (hasInnerCopy) return undefined
+  const { from, to } = mount
+  const { service } = sharers[0]!
+  const name = `local-${createHash('sha256').update(`${service} ${sharers[0]!.to}`).digest('hex').slice(0, 16)}`
+  const isFirst = place.service === service && [service, `${service}-1`].includes(place.node)
+  const shared: VolumeMount = { name, to, hidesImage: true }
+  return { shared, ...(isFirst && { copy: { from: from!, to } }) }
 }
 
 /** The local file or folder of a bind mount; undefined if it does not exist. */
@@ -127,11 +156,6 @@ export const reportVolumeDifferences = (file: ComposeProject, place: ServiceCont
       `disk faults do not affect ${to}${dataFolder === undefined ? '' : `, only ${dataFolder}`}`,
       service,
     )
-  for (const { kind, from } of mountsOf(file, service)) {
-    const isNamed = kind === 'volume' && from !== undefined
-    if (isNamed && !isShared(file, from, place) && countReplicas(file, service) > 1)
-      file.remark(`each container has its own volume ${from}`, service)
-  }
   for (const { kind, to, readOnly } of mountsOf(file, service))
     if (kind === 'volume' && readOnly)
       file.remark(`containers can write to ${to}, although the file makes it read-only`, service)
@@ -144,16 +168,23 @@ export const reportVolumeDifferences = (file: ComposeProject, place: ServiceCont
   }
 }
 
+/** Lists the mounts of the same volume or local path, by all services. */
+const listSharers = (
+  file: ComposeProject,
+  { kind, from }: Mount,
+  { participants }: ServiceContainer,
+) =>
+  participants.flatMap((service) =>
+    mountsOf(file, service)
+      .filter((other) => from !== undefined && other.kind === kind && other.from === from)
+      .map((other) => ({ ...other, service })),
+  )
+
 const isShared = (
   file: ComposeProject,
-  volume: string,
-  { service, participants }: ServiceContainer,
+  sharers: readonly { readonly service: string }[],
 ): boolean =>
-  participants.some(
-    (other) =>
-      other !== service &&
-      mountsOf(file, other).some(({ kind, from }) => kind === 'volume' && from === volume),
-  )
+  sharers.some(({ service }) => service !== sharers[0]!.service || countReplicas(file, service) > 1)
 
 const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
   (file.service(service).volumes ?? []).map((volume, at) => {

@@ -158,15 +158,19 @@ const planMounts = (plan: JailPlan, all: readonly JailPlan[]): readonly Mount[] 
   const { spec, image } = plan
   const [node, data] = [all.indexOf(plan), findData(plan)]
   const { volumes = [], binds = [], memoryFolders = {}, emptyVolumes } = spec.settings ?? {}
-  const fromImage = (name: string, target: string): Mount => ({
+  const fromImage = (
+    name: string,
+    target: string,
+    isEmpty = emptyVolumes !== undefined,
+  ): Mount => ({
     name,
     target,
-    source: emptyVolumes ? undefined : findInImage(image, target),
+    source: isEmpty ? undefined : findInImage(image, target),
   })
   const mounts: readonly Mount[] = [
     { name: `memory-${node}-shm`, target: '/dev/shm', isEmptied: true },
     ...(data ? [fromImage(nameData(node), data)] : []),
-    ...volumes.map((volume) => fromImage(nameVolume(volume, all), volume.to)),
+    ...volumes.map((volume) => fromImage(nameVolume(volume, all), volume.to, volume.hidesImage)),
     ...binds.map(({ from, to }, nth) => ({
       name: `bind-${node}-${nth}`,
       target: to,
