@@ -251,6 +251,8 @@ export type Observation =
   | { readonly kind: 'action-probe'; readonly actions: readonly ProbedAction[] }
   /** The same run without its faults has ended, and these actions and queries worked then. */
   | { readonly kind: 'control'; readonly working: readonly string[] }
+  /** The parts of the user's deployment that schism does not run. */
+  | { readonly kind: 'omitted'; readonly parts: readonly string[] }
   /** A job of the deployment has a schedule. With `ended`, one of its runs has just ended. */
   | {
       readonly kind: 'scheduled-job'

@@ -95,6 +95,8 @@ export interface System<O extends Options = Options> {
   ready(cluster: Cluster, signal: AbortSignal): Promise<void>
   /** The deadline for `ready`, in ms from the start of the nodes or the end of the last fault. Default: 60000. */
   readonly readyMs?: number
+  /** The parts of the user's deployment that do not run, such as `post_start of web`. An effect that never comes then proves nothing. */
+  readonly omitted?: readonly string[]
   /**
    * The system does not recover from some faults by itself, and `ready` repairs it as an operator would. A run then also waits
    * for `ready` between faults, so that the next fault meets a working system.

@@ -66,8 +66,13 @@ export const setUpSystem = async (
   }
 }
 
-export const recordSetup = (recorder: Recorder, setup: Setup | undefined): void => {
+export const recordSetup = (
+  recorder: Recorder,
+  setup: Setup | undefined,
+  { omitted: parts = [] }: System,
+): void => {
   if (setup) recorder.recordObservation({ kind: 'setup', definitions: setup.definitions })
+  if (parts.length > 0) recorder.recordObservation({ kind: 'omitted', parts })
 }
 
 /** Describes the cluster that a run needs. */

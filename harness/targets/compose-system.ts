@@ -17,6 +17,7 @@ import {
 } from './antithesis/containers.ts'
 import { type ClientChoice, chooseClient } from './client-choice.ts'
 import { planNetwork, reportNetworkDifferences } from './compose/networks.ts'
+import { listOmittedParts } from './compose/omitted.ts'
 import { ComposeProject } from './compose/read.ts'
 import { type GrantedPrivileges, listUnconfirmedSubnets, requireConsent } from './compose/rights.ts'
 import { completeSelection, mayFinish } from './compose/roles.ts'
@@ -187,6 +188,7 @@ class Composed {
     const waitsMs = this.participants.flatMap(
       (name) => readHealthTimes(file.service(name)).healthyWithinMs ?? [],
     )
+    const omitted = listOmittedParts(file, this.participants)
     return {
       summary: `${[...new Set(tested.map((name) => file.groupOf(name)))].join(', ')} of ${file.file}`,
       image,
@@ -201,6 +203,7 @@ class Composed {
       },
       ...clients,
       ...(waitsMs.length > 0 && { readyMs: Math.max(...waitsMs) }),
+      ...(omitted.length > 0 && { omitted }),
       members: (nodes) =>
         tested.flatMap((service) =>
           listContainers(

@@ -83,6 +83,7 @@ const observations: readonly Observation[] = [
     actions: [{ action: 'read', replica: 'n1', attempts: 9, successes: 0, failure: 'no' }],
   },
   { kind: 'control', working: ['read'] },
+  { kind: 'omitted', parts: ['post_start of web'] },
   { kind: 'scheduled-job', node: 'send', ended: { hasSucceeded: true, upMs: 1 } },
   { kind: 'protocol-error', node: 'n1', message: 'printed a text' },
   { kind: 'assertion', node: 'n1', message: 'one leader', details: '{}', isFromSdk: true },

@@ -48,8 +48,10 @@ interface Settling {
   readonly settleMs: number
 }
 
-/** An effect that has not come proves nothing unless each scheduled job has had its turn between these times, ns. */
-const explainIdleJob = (history: History, from: number, to: number): string | undefined => {
+/** An effect that has not come proves nothing unless the whole deployment runs, and each scheduled job has run between these times, ns. */
+const explainMissingPart = (history: History, from: number, to: number): string | undefined => {
+  const [omitted] = findObservations(history, 'omitted')
+  if (omitted) return `schism has left out ${omitted.parts.join(', ')}`
   const all = findObservations(history, 'scheduled-job')
   const done = all.filter(
     ({ ended, time }) => ended?.hasSucceeded && time - ended.upMs * 1e6 >= from && time <= to,
@@ -80,7 +82,7 @@ const judgeQueries = (
     const doubt =
       unchangedMs < settleMs
         ? 'the system had not settled; allow a longer "settle" time'
-        : explainIdleJob(history, last.invoke.time - unchangedMs * 1e6, last.invoke.time)
+        : explainMissingPart(history, last.invoke.time - unchangedMs * 1e6, last.invoke.time)
     return { unchangedMs, reason: doubt && `${waited}, but ${doubt}` }
   }
   return judge({ last, answers, measure })

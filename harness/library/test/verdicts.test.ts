@@ -212,12 +212,16 @@ test("the search's run without calls has a verdict", async () => {
   expect(verdict.outcome).toBe('valid')
 })
 
-test('an effect that never comes proves nothing unless each scheduled job has run meanwhile', async () => {
+test('an effect that never comes proves nothing unless the whole deployment, with each scheduled job, has run', async () => {
   const { events, check } = await play(
     { invariants: { [NAME]: eventually(failIfCalled) } },
     () => false,
   )
   expect(check().valid).toBe(false)
+  const omitted = { ...events[0]!, value: { kind: 'omitted', parts: ['post_start of web'] } }
+  expect(check(events.with(0, omitted))).toMatchObject({
+    reason: expect.stringContaining('left out post_start of web'),
+  })
   const last = events.findLastIndex(({ type }) => type === 'invoke')
   events.splice(last, 0, events[last]!)
   const judgeWith = (ended?: object) => {

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
+import { listOmittedParts } from './omitted.ts'
 import { ComposeProject } from './read.ts'
 import { listContainers, selectServices } from './select.ts'
 import { buildNodeSpec, findHealthCommand, listTcpPorts, resolveImage } from './spec.ts'
@@ -324,4 +325,12 @@ describe('an invalid compose file is rejected with a precise message', () => {
     const text = ['l0: &l0 [x]', ...[1, 2, 3, 4, 5, 6].map(level), 'services: {}'].join('\n')
     expect(refusal(() => compose(text))).toMatch(/^file: .*alias/i)
   })
+})
+
+test('only the ignored keys and mounts that may bring an effect count as left out', () => {
+  const file = compose(`
+services:
+  a: {image: a, post_start: [{command: ls}], cpus: 1, network_mode: bridge}
+  b: {image: a, volumes: ["/var/run/docker.sock:/run/docker.sock", "/proc:/host"]}`)
+  expect(listOmittedParts(file, ['a', 'b'])).toEqual(['post_start of a', '/run/docker.sock of b'])
 })

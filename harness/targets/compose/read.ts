@@ -150,6 +150,10 @@ export class ComposeProject {
     return service
   }
 
+  listIgnoredKeys(service: string): readonly string[] {
+    return findIgnoredKeys('service', this.sections.services[service]!).map(({ key }) => key)
+  }
+
   /** Returns a network's definition. It is empty if the file does not define the network. */
   network(name: string): ComposeNetwork {
     const raw = getOwnValue(this.sections.networks, name) ?? {}

@@ -142,6 +142,12 @@ const findSource = (
   }
 }
 
+/** A service gets none of these. It may use one to start other containers, as a scheduler does. */
+export const listMountedSockets = (file: ComposeProject, service: string): readonly string[] =>
+  mountsOf(file, service).flatMap(({ kind, from, to }) =>
+    kind === 'bind' && from!.endsWith('.sock') ? [to] : [],
+  )
+
 /** Tells the user how the run's volumes differ from the file. */
 export const reportVolumeDifferences = (file: ComposeProject, place: ServiceContainer): void => {
   const { service } = place

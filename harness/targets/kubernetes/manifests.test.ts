@@ -123,6 +123,19 @@ test('a CronJob runs on its schedule, and a test waits only for a frequent one',
   expect(remarks).toContain('service bill: runs only at "@daily", which a short run may not reach')
 })
 
+test('a hook that does not run, and a worker that only KEDA would start, count as left out', () => {
+  const scale = (name: string) => ({
+    ...object('ScaledObject', name, { spec: { scaleTargetRef: { name } } }),
+    apiVersion: 'keda.sh/v1alpha1',
+  })
+  const { system } = planObjects([
+    web({ container: { lifecycle: { postStart: {} } } }),
+    workload('Deployment', 'worker', { spec: { replicas: 0 } }),
+    ...['web', 'worker'].map(scale),
+  ])
+  expect(system.omitted).toEqual(['ScaledObject/worker', 'postStart of web'])
+})
+
 describe('the start order', () => {
   const listWaits = (objects: readonly object[]) =>
     Object.entries(planObjects(objects).specs).flatMap(([name, { settings }]) =>

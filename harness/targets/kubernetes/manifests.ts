@@ -35,6 +35,8 @@ export interface Manifests {
   readonly containers: ReadonlyMap<string, PodContainer>
   /** The workloads whose configuration names a Service or a pod of another workload. Partitions prefer to cut these links. */
   readonly calls: readonly Dependency[]
+  /** The parts that schism does not run, although an effect may depend on them. */
+  readonly omitted: readonly string[]
   /** The longest period among the CronJobs that a run can wait for, ms. */
   readonly jobPeriodMs: number | undefined
   /** Builds an error at the container from which a path in `sections` was translated. */
@@ -69,11 +71,31 @@ export const readManifests = (
     },
     containers: new Map(all.map((one) => [one.name, describeContainer(one, all, services)])),
     calls: listCalls(all, services),
+    omitted: listOmitted(found, all),
     jobPeriodMs: findJobPeriodMs(pods, remark),
     errorAt: ([, service], message) =>
       all.find(({ name }) => name === service)?.place.error(message) ??
       new UsageError(`${files[0]}: ${message}`),
   }
+}
+
+/** KEDA starts jobs, and the workloads that have no replicas while they are idle. */
+const listOmitted = (
+  objects: readonly ManifestObject[],
+  all: readonly TranslatedContainer[],
+): readonly string[] => {
+  const scalers = objects.filter(({ kind, value }) => {
+    const target = Object(value).spec?.scaleTargetRef?.name
+    return (
+      kind === 'ScaledJob' ||
+      (kind === 'ScaledObject' && all.every(({ pod }) => pod.workload.name !== target))
+    )
+  })
+  const hooked = all.filter(({ container }) => container.lifecycle.postStart)
+  return [
+    ...scalers.map(({ kind, name }) => `${kind}/${name}`),
+    ...hooked.map(({ name }) => `postStart of ${name}`),
+  ]
 }
 
 /** Each run would take too long if it waited for a job with a longer period, ms. */
