@@ -36,6 +36,10 @@ export const describeErrorLocation = (error: unknown): string => {
   return ` (at bundle ${inGuest.map(([, , line, column]) => `${line}:${column}`).join(' ')})`
 }
 
+/** Like `describeErrorLocation`, but empty unless the user's file itself has created the error. */
+export const describeErrorOrigin = (error: Error): string =>
+  describeErrorLocation({ stack: /^ +at .*/m.exec(error.stack ?? '')?.[0] })
+
 /**
  * Replaces the places in the guest's bundle by the innermost one that is in a user's file.
  * @param readMap returns the bundle's source map, whose sources are absolute paths

@@ -188,7 +188,11 @@ describe('the error of a query', () => {
     ['a reset', (app) => app.get('/reset').catch(fail)],
     ['a 503', (app) => app.get('/503').catch(fail)],
     ['a response that the query reads itself', (app) => app.fetch('/503').then(fail)],
-    ['a driver', fail, { connect: (app) => app.address('api') }],
+    [
+      'a driver',
+      () => Promise.reject(Object.assign(new Error('oversold'), { code: 'ECONNRESET' })),
+      { connect: (app) => app.address('api') },
+    ],
   ])('is no answer if it may come from %s', async (_, query, more) => {
     await expect(ask(query, more)).rejects.toThrow('oversold')
   })

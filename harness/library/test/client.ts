@@ -5,7 +5,7 @@ import { FAILED_ASSERTION, QUERY_MISTAKE } from '../../../checkers/data-types/in
 import type { Json } from '../../../checkers/shared/fault-events.ts'
 import { BrokenClient, collectErrorMessages, DefiniteError, messageOf } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
-import { describeErrorLocation } from '../../base/source-places.ts'
+import { describeErrorLocation, describeErrorOrigin } from '../../base/source-places.ts'
 import type { Client } from '../../plugin/client.ts'
 import type { Protocol, Target } from '../../plugin/protocol.ts'
 import { noClient } from '../../targets/no-client.ts'
@@ -25,6 +25,17 @@ export type CheckedAnswer = {
   readonly $answer: Json
   readonly verdicts: Record<string, boolean>
   readonly silent?: SilentCall
+}
+
+/** A client returns this if a query has thrown an error that may be its own, or a driver's. `origin` is empty for a driver's. */
+export type DoubtfulError = { readonly $thrown: string; readonly origin: string }
+
+/** On virtual time, only the controller can tell from the stack whose error it is. @throws the error, if it has details of a driver */
+const describeDoubtfulError = (error: unknown): DoubtfulError => {
+  const isPlain =
+    error instanceof Error && error.cause === undefined && Object.keys(error).length === 0
+  if (!isPlain) throw error
+  return { $thrown: error.message, origin: describeErrorOrigin(error) }
 }
 
 /** Converts a value to JSON, as the history stores it. @throws if it has a cycle */
@@ -193,11 +204,11 @@ class TestClients {
       } catch (error) {
         // `fetch` gives a cause if a connection breaks while the test reads a body.
         const isCut = error instanceof TypeError && error.cause !== undefined
-        const mayBeTransport =
-          call.mayHaveFailed || isCut || context.signal.aborted || this.hasDrivers
+        const mayBeTransport = call.mayHaveFailed || isCut || context.signal.aborted
         const hasMeaning =
           isMistake(error) || isAssertionError(error) || error instanceof DefiniteError
         if (mayBeTransport || hasMeaning) throw error
+        if (this.hasDrivers) return describeDoubtfulError(error)
         return isLanguageError(error)
           ? { [QUERY_MISTAKE]: `${messageOf(error)}${describeErrorLocation(error)}` }
           : { [FAILED_ASSERTION]: `its query threw: ${messageOf(error)}` }
@@ -210,6 +221,7 @@ class TestClients {
         : context.target.cluster?.nodes.find((one) => one.name === input)
       const aimed = node ? { ...context, target: { ...context.target, node } } : context
       const answer = await perform(`"${name}"`, aimed, isAction ? work : ask)
+      if (Object(answer).$thrown !== undefined) return answer as DoubtfulError
       if (silent) return { $answer: true, verdicts: {}, silent }
       // A read that only asserts must not look like one that gets 404.
       const isJudged = Object.values(invariants).some((one) => one.actions.includes(name))

@@ -1,12 +1,12 @@
 /** What the workload of a test knows about its run so far. Unlike the stored history, it has the true values of secrets. */
 import type { Call, HistoryEvent, Operation } from '../../../checkers/core/history/history.ts'
-import { toActionCall } from '../../../checkers/data-types/invariants/calls.ts'
+import { QUERY_MISTAKE, toActionCall } from '../../../checkers/data-types/invariants/calls.ts'
 import { judgeAnswer } from '../../../checkers/data-types/invariants/conditions.ts'
 import type { CallChoices, Observation } from '../../../checkers/shared/fault-events.ts'
 import { collectErrorMessages } from '../../base/errors.ts'
 import { ValueMasker } from '../../base/value-masker.ts'
 import type { Client } from '../../plugin/client.ts'
-import type { CheckedAnswer } from './client.ts'
+import type { CheckedAnswer, DoubtfulError } from './client.ts'
 import { Inputs } from './inputs.ts'
 import { canFail, type SilentCall } from './silent-queries.ts'
 import type { TestDefinition } from './types.ts'
@@ -19,6 +19,14 @@ interface MadeCall {
 
 const listTexts = (value: unknown): readonly string[] =>
   typeof value === 'object' ? Object.values(value ?? {}).flatMap(listTexts) : [String(value)]
+
+/** The query's own error may be its verdict, or may stand for an error of the driver that it has caught. So it is neither. */
+const judgeError = ({ $thrown: message, origin }: DoubtfulError): unknown => {
+  if (origin === '') throw new Error(message)
+  return {
+    [QUERY_MISTAKE]: `${message}${origin}; with drivers, expected assert, or the driver's error as its cause`,
+  }
+}
 
 export class Journal {
   readonly inputs = new Inputs()
@@ -58,10 +66,11 @@ export class Journal {
     this.received.delete(call)
   }
 
-  /** Returns a client that gives only the answer of a `CheckedAnswer`. */
+  /** Returns a client that gives only the answer of a `CheckedAnswer`, and judges a `DoubtfulError`. */
   unwrap(client: Client): Client {
     const invoke: Client['invoke'] = async (call, signal) => {
       const answer = await client.invoke(call, signal)
+      if (Object(answer).$thrown !== undefined) return judgeError(answer as DoubtfulError)
       const { $answer, verdicts, silent } = Object(answer) as Partial<CheckedAnswer>
       if ($answer === undefined || verdicts === undefined) return answer
       this.received.set(call, verdicts)

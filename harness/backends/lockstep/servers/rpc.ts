@@ -67,7 +67,7 @@ export class Rpc<Other extends Methods> {
   private unfinished = ''
   private failure: Error | undefined
 
-  /** @param reword changes the message of each error from the other side */
+  /** @param reword changes the message of each error from the other side, and the fields of an answer, which may describe one */
   constructor(
     private readonly own: Methods,
     private readonly write: (line: string) => void,
@@ -127,9 +127,16 @@ export class Rpc<Other extends Methods> {
     else if ('call' in message) void this.answer(message.call, message.method, message.argument)
     else
       this.waiting.get(message.reply)?.(
-        message.value,
+        this.rewordFields(message.value),
         message.error && decodeError(message.error, this.reword),
       )
+  }
+
+  private rewordFields(value: unknown): unknown {
+    if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+    for (const [name, text] of Object.entries(value))
+      if (typeof text === 'string') Reflect.set(value, name, this.reword(text))
+    return value
   }
 
   private async answer(reply: number, method: string, argument: unknown): Promise<void> {
