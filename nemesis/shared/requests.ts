@@ -118,9 +118,11 @@ export const listDistinctRequests = (
   const answers = new Map(
     events.flatMap((one) => (one.type === 'answer' ? [[one.number, one]] : [])),
   )
-  const requests = events.flatMap((one) =>
-    one.type === 'request' && one.at > fromS && one.at < untilS ? [one] : [],
-  )
+  // A job, such as a CronJob, is no end of a link, so a plan cannot name it.
+  const isEnd = (name: string): boolean => name === CLIENTS || groups.has(name)
+  const requests = events
+    .flatMap((one) => (one.type === 'request' && one.at > fromS && one.at < untilS ? [one] : []))
+    .filter(({ from, to }) => isEnd(from) && isEnd(to))
   const seen = new Map<string, Set<string>>()
   /** For each link, how many distinct requests it has. */
   const totals = new Map<string, number>()

@@ -180,7 +180,8 @@ export class Explorer {
       ...(probe.rank > LIKELY_NEW_RANK && { lanes: [this.probes] }),
       plan: () => this.planRun(probe.script, probe.untilS),
       learn: ({ recording, verdict }) => {
-        if (recording === undefined) return
+        // The recording of a run that failed to start has only the events of its start.
+        if (recording === undefined || verdict.outcome === 'error') return
         if (agenda.has(goal)) agenda.cover(goal)
         if (verdict.outcome !== 'violation') this.learnProbe(probe, recording)
       },
