@@ -125,8 +125,10 @@ export const createComposeSystem = (
 
 /** Only the user knows whether a service is meant to run twice. One with a local database or lock is not. */
 const describeSingleReplicas = ({ members, sizes }: System, nodes: number): string | undefined => {
-  const serving = members(nodes).filter(({ serves }) => serves)
-  if (serving.length !== 1) return undefined
+  const all = members(nodes)
+  const serving = all.filter(({ serves }) => serves)
+  const hasReplicas = new Set(all.map(({ service }) => service)).size < all.length
+  if (serving.length !== 1 || hasReplicas) return undefined
   const { service } = serving[0]!
   const how = sizes.allowed.includes(nodes + 1) ? 'add --nodes 2' : 'declare a second one'
   return `${service} ran as one replica. If it has several in production, ${how} to find the races between them`

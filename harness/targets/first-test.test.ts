@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { buildTopology } from '../run/schedule/topology.ts'
 import { commandIn } from '../testing/command.ts'
+import { format, web } from './kubernetes/testing/objects.ts'
 import { loadSystem } from './resolve.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'schism-first-test-'))
@@ -172,4 +173,13 @@ test('init finds a compose file with another name or in a folder, and asks if th
     /basic.yml, docker\/compose.yml; expected --compose/,
   )
   expect((await schism('init', '--compose', 'basic.yml')).exitCode).toBe(0)
+})
+
+test('init names a Deployment, and not its first pod', async () => {
+  const container = { ports: [{ containerPort: 80 }] }
+  const { cwd, schism } = createProject({
+    'all.yaml': format([web({ spec: { replicas: 2 }, container })]),
+  })
+  await schism('init', '--compose', 'all.yaml')
+  expect((await describeMembers(join(cwd, 'app.schism.js'))).serving).toEqual(['web-0', 'web-1'])
 })

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { UsageError } from '../base/errors.ts'
 import { ComposeProject } from './compose/read.ts'
-import { findEntryService, guessJobs, listByRole } from './compose/roles.ts'
+import { findEntryService, guessJobs, listByRole, type ServiceRole } from './compose/roles.ts'
 import { listTcpPorts } from './compose/spec.ts'
 import { refuseChart } from './kubernetes/objects.ts'
 
@@ -81,6 +81,8 @@ export default defineTest({
   clientServices: ${formatList([front.service])},
   // These services end when their work is done, and the clients wait for that.
   jobs: ${formatList(jobs)},
+  // A proxy answers with 502, 503 or 504 until the services behind it have started.
+  ready: async (app) => (await app.fetch('/')).status < 502,
 
   // 1. Create what the actions need, or log in. The actions get the result as app.setup.
   // setup: (app) => app.post('/accounts', { name: 'test', balance: 100 }),
@@ -116,15 +118,18 @@ export const scaffoldTest = (folder: string, files: readonly string[]): Scaffold
     envFiles: envFiles.map(locate),
   })
   const jobs = guessJobs(project)
-  const applications = listByRole(project, 'application').filter((name) => !jobs.includes(name))
-  const databases = listByRole(project, 'database').filter((name) => !jobs.includes(name))
+  const listGroups = (role: ServiceRole) => {
+    const names = listByRole(project, role).filter((name) => !jobs.includes(name))
+    return [...new Set(names.map((name) => project.groupOf(name)))]
+  }
+  const [applications, databases] = [listGroups('application'), listGroups('database')]
   const service = findEntryService(project)
-  if (service === undefined || !applications.includes(service))
+  if (service === undefined || !applications.includes(project.groupOf(service)))
     throw new UsageError(
       `${files[0]}: found ${project.names.join(', ')}; expected an application with "ports" or "expose". ` +
         `To test a database, use: schism test --compose ${files[0]} --service NAME --client NAME`,
     )
-  const front = { service, port: listTcpPorts(project, service)[0]! }
+  const front = { service: project.groupOf(service), port: listTcpPorts(project, service)[0]! }
   writeFileSync(
     join(folder, TEST_FILE),
     formatTest(files, envFiles, { applications, databases, jobs }, front),

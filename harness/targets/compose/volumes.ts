@@ -33,10 +33,10 @@ export interface ServiceContainer {
 
 export const planStorage = (file: ComposeProject, place: ServiceContainer) => {
   const kept = mountsOf(file, place.service).map((mount) => planMount(file, mount, place))
-  // A copied folder more often holds the code than the data.
-  const own = kept
-    .toSorted((a, b) => Number('copy' in a) - Number('copy' in b))
-    .flatMap((one) => one.own ?? [])
+  // A copied folder more often holds the code than the data, unless its path says otherwise.
+  const rank = ({ copy }: MountPlan) =>
+    Number(copy !== undefined && !/data|^\/var\/lib\//.test(copy.to))
+  const own = kept.toSorted((a, b) => rank(a) - rank(b)).flatMap((one) => one.own ?? [])
   const [dataFolder, ...further] = own
   const memory = (file.service(place.service).tmpfs ?? []).map((entry) => {
     const [to, options = ''] = splitAtColons(entry)
