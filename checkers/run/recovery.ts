@@ -60,12 +60,28 @@ export const createRecoveryChecker = ({ isVirtualTime }: RecoveryOptions): Check
     if (probe !== undefined) {
       const whole =
         (isVirtualTime ? judgeGap(history, probe) : undefined) ?? judgeProbe(history, probe, last)
-      return whole.valid === false ? whole : (judgeActions(history) ?? whole)
+      if (whole.valid !== false) return judgeActions(history) ?? whole
+      return hasOnlyWorkingQueries(history)
+        ? (judgeActions(history) ?? notRecovered('no action has ever been answered'))
+        : whole
     }
     return last !== undefined && history.columns.time[last]! >= begunAt
       ? { valid: true }
       : notRecovered('nothing shows that the system answered after the last heal')
   })
+
+/** An action that was never answered may be wrong itself. Its failures then do not show that the system has stopped. */
+const hasOnlyWorkingQueries = (history: History): boolean => {
+  const [probe] = findObservations(history, 'action-probe')
+  if (!Array.isArray(probe?.actions)) return false
+  const actions = new Set(probe.actions.map(({ action }) => action))
+  for (let position = 0; position < history.length; position++) {
+    const isAction =
+      isCallAt(history, position) && actions.has(history.fs[history.columns.f[position]!])
+    if (isAction && isAnswered(history, position)) return false
+  }
+  return actions.size > 0
+}
 
 /** Whether the probe has its counts of attempts. A corrupt history may lack them, and such a probe is ignored. */
 const hasCounts = ({ nodes }: Probe): boolean =>

@@ -16,6 +16,9 @@ const status = (codes: string): RegExp =>
     String.raw`(^|succeeded: |last one: (refused with ")?)(HTTP|[A-Z]+ /\S*:) (${codes})\b`,
   )
 
+const REDIRECT =
+  "A redirect does not say whether a write has succeeded. Send it with app.fetch(url, { method: 'POST', body }), and look at the response."
+
 /** Errors of operations. Any of them may also be a right answer, so they count only for an operation that never succeeds. */
 export const OPERATION_CAUSES: readonly Cause[] = [
   {
@@ -30,6 +33,11 @@ export const OPERATION_CAUSES: readonly Cause[] = [
     advice:
       'The service lacks this route or method: compare the call with its routes. A test file can call any route, but ' +
       '--client http only those of docs/reference/compose.md.',
+  },
+  {
+    pattern: status('30[1-8]'),
+    isHopeless: true,
+    advice: REDIRECT,
   },
   {
     pattern: status('400|403|415|422'),
@@ -57,6 +65,17 @@ export const RUN_CAUSES: readonly Cause[] = [
     pattern: /executable file not found|exec: .*(no such file|permission denied)|exec format error/,
     advice:
       'The image cannot run this command. Correct "command", "entrypoint" or "healthcheck", or add the program to the image.',
+  },
+  { pattern: /setting up \S+ failed: [A-Z]+ \S+ 30[1-8]/, advice: REDIRECT },
+  {
+    pattern: /setting up \S+ failed: [A-Z]+ \S+ 50[234]/,
+    advice:
+      "The services behind a proxy may still be starting. Give them health checks, or give the test ready: (app) => app.get('/').",
+  },
+  {
+    pattern: /setting up \S+ failed: [A-Z]+ \S+ [45]\d\d/,
+    advice:
+      'The application has refused this request of "setup". Correct it; the logs of the run may say why.',
   },
   {
     pattern: /has no data folder/,
