@@ -29,6 +29,8 @@ export interface Plan<C extends Call = Call> {
    * handwritten plan can contain such calls, and the system must not be blamed for how its client handles them.
    */
   guard?(client: Client<C>): Client<C>
+  /** The operations that read the whole final state. They get five times the usual timeout. */
+  readonly slowReads?: ReadonlySet<string>
   /** For inputs that depend on earlier results. Plans then store the choices behind a call, and not only its value. */
   readonly choices?: {
     /** Is called as a call begins. Returns undefined if its value does not come from choices. */

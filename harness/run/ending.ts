@@ -239,3 +239,10 @@ export class FinalPhase {
       recorder.recordObservation({ kind: 'logged-error', node, logLine })
   }
 }
+
+/** The functions that save a cluster's logs into a folder, and its traffic if that was captured. */
+export const listSavers = (cluster: RunningCluster | undefined, plan: Plan) => {
+  const { saveLogs, saveTraffic: save } = cluster ?? {}
+  const saveTraffic = save && ((folder: string) => save(folder, plan.listSentTexts?.()))
+  return { saveLogs, saveTraffic }
+}

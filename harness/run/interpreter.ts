@@ -31,6 +31,8 @@ export interface InterpreterOptions<C extends Call> {
   readonly safe: ReadonlySet<string>
   /** Operation timeout, ms. An operation that takes longer is indeterminate. */
   readonly timeoutMs: number
+  /** The operations that get `SLOW_FACTOR` times as long. */
+  readonly slow?: ReadonlySet<string> | undefined
   /** Records an event as it happens and assigns its index and its time (ns, never decreasing). */
   readonly record: (event: NewEvent<C>) => HistoryEvent<C>
   /** Checks the form of each answer; absent: any answer is recorded as it is. */
@@ -52,6 +54,7 @@ export interface RunSettings<C extends Call> {
 
 /** Delay after a failed connection attempt, so that a dead node does not use up the request rate. */
 const OPEN_BACKOFF_NS = milliseconds(100)
+const SLOW_FACTOR = 5
 
 /** The longest time that generators and completions run before timers and I/O get a turn. */
 const BURST_NS = milliseconds(1)
@@ -220,8 +223,10 @@ export class Interpreter<C extends Call> {
     else free.splice(free.indexOf(thread.number), 1)
     thread.call = call
     thread.callCount++
-    thread.deadline = time + milliseconds(this.options.timeoutMs)
-    if (thread.cancelTimeout === undefined) this.startTimeout(thread)
+    const earlier = thread.deadline
+    thread.deadline = time + milliseconds(this.findTimeoutMs(call))
+    if (thread.deadline < earlier) thread.cancelTimeout?.()
+    if (thread.deadline < earlier || thread.cancelTimeout === undefined) this.startTimeout(thread)
     const event = this.record(createEvent(thread, call, 'invoke', call.value, time))
     thread.invocation = event
     if (this.record === this.options.record) this.options.onInvoke?.(call, event)
@@ -316,7 +321,7 @@ export class Interpreter<C extends Call> {
    * current call.
    */
   private startTimeout(thread: Thread<C>): void {
-    const { clock, timeoutMs } = this.options
+    const { clock } = this.options
     thread.cancelTimeout = clock.after(thread.deadline - clock.now(), () => {
       thread.cancelTimeout = undefined
       if (thread.call === undefined) return
@@ -327,10 +332,15 @@ export class Interpreter<C extends Call> {
       const { abort, call } = thread
       this.completeCall(
         thread,
-        indeterminateOutcome(this.rules, call, `timed out after ${timeoutMs} ms`),
+        indeterminateOutcome(this.rules, call, `timed out after ${this.findTimeoutMs(call)} ms`),
       )
       abort.abort()
     })
+  }
+
+  private findTimeoutMs({ f }: C): number {
+    const { timeoutMs, slow } = this.options
+    return slow?.has(f) ? SLOW_FACTOR * timeoutMs : timeoutMs
   }
 
   private async open(thread: Thread<C>, turn: number): Promise<Client<C>> {

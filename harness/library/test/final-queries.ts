@@ -16,6 +16,8 @@ import type { Invariant, TestDefinition } from './types.ts'
 const MAX_SETTLING_TIMES = 10
 /** The pause between two rounds of final queries. It grows while no answer changes, because a hunt pays for each round in each run. */
 const POLL_MS = { shortest: 500, longest: 5000 }
+/** A pause is at least this many times as long as the round before it. */
+const PAUSES_PER_ROUND = 2
 
 /** One query at one replica, with its answers in the final phase. */
 interface Asked {
@@ -26,6 +28,9 @@ interface Asked {
 
 const measureWatchedMs = (answers: readonly Operation[]): number =>
   (answers.at(-1)!.invoke.time - answers[0]!.invoke.time) / 1e6
+
+const measureLatencyMs = (answer: Operation | undefined): number =>
+  answer === undefined ? 0 : (answer.completion!.time - answer.invoke.time) / 1e6
 
 /** Whether more answers could change an invariant's verdict. */
 const needsAnswer = (
@@ -67,7 +72,10 @@ const choosePauseMs = (asked: readonly Asked[], settleMs: number): number => {
     const ends = [settleMs - unchangedMs, settleMs - measureWatchedMs(answers)]
     return Math.min(3 * unchangedMs, ...ends.filter((ms) => ms > 0))
   })
-  return Math.ceil(Math.max(POLL_MS.shortest, Math.min(POLL_MS.longest, ...pauses)))
+  const roundMs = asked.reduce((sum, { answers }) => sum + measureLatencyMs(answers.at(-1)), 0)
+  // Slow queries must not keep the application busy, because its work is what a run costs.
+  const restMs = Math.min(PAUSES_PER_ROUND * roundMs, settleMs / 2)
+  return Math.ceil(Math.max(POLL_MS.shortest, restMs, Math.min(POLL_MS.longest, ...pauses)))
 }
 
 /**

@@ -165,7 +165,7 @@ export interface TestDefinition<
   readonly rate?: number
   /** The number of clients. Default: 10. */
   readonly concurrency?: number
-  /** After this time, the outcome of a call is unknown. Default: 3 s. */
+  /** After this time, the outcome of a call is unknown. A query at the end gets five times as long. Default: 3 s; in a hunt, 2 s. */
   readonly operationTimeout?: Duration
   /** How long the application may go without progress after the last fault. Allow more than its slowest retry. Default: 30 s. */
   readonly settle?: Duration

@@ -41,6 +41,11 @@ describe('the end of a run', () => {
     expect((await run(isDone, from(Infinity))).reasons[0]!.code).toBe('unexpected-answer')
   })
 
+  test('waits for a query that takes longer than an action may', async () => {
+    const create = ({ sleep }: World) => ({ act, query: () => sleep(2000).then(() => true) })
+    expect(await judge(eventually(failIfCalled), create)).toBe('valid')
+  })
+
   test('shows the one replica that lacks an effect for good', async () => {
     const effects: number[] = []
     const { anomalies } = await run(exactlyOnce('put', failIfCalled), () => ({
@@ -78,6 +83,11 @@ describe('errors without a fault', () => {
     expect(await judge(holds, () => ({ act: failEvery(3, true), query: () => true }))).toMatch(
       /^unknown: without any fault, \d+ of \d+ calls of "put" failed, such as: .*500/,
     )
+  })
+
+  test('do not show that the system has stopped if the only action has never worked', async () => {
+    const create = () => ({ act: () => assert.fail('418'), query: () => true })
+    expect(await judge(eventually(failIfCalled), create)).toMatch(/^unknown/)
   })
 
   test('must be none for a query, and valid runs of a hunt do not outvote them', async () => {

@@ -118,6 +118,9 @@ export const planTest = (
   return {
     generator: generateCalls(sources, random, journal),
     observe: (event) => journal.end(event),
+    slowReads: new Set(
+      Object.keys(test.invariants ?? {}).filter((f) => test.invariants![f]!.settling),
+    ),
     guard: (client) => journal.unwrap(client),
     choices: {
       record: (call, invocation) => journal.begin(call, invocation),
