@@ -23,6 +23,7 @@ const described = {
   system: 'the system that the command deals with',
   service: 'the services that take faults; a cluster has a default',
   all: 'do not stop where the command would by default',
+  compose: 'the compose files: to test, or to write a test of',
 }
 
 test('an option has one description in all commands, or is listed with its meaning', async () => {
