@@ -91,6 +91,8 @@ export interface ContainerSettings {
   readonly groups?: readonly string[]
   /** Keeps standard input open, without any data. */
   readonly openInput?: true
+  /** Standard input, output and error are a terminal, into which nobody types. */
+  readonly terminal?: true
   readonly sysctls?: Readonly<Record<string, string>>
   readonly limits?: readonly {
     readonly name: string

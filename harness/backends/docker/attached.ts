@@ -295,6 +295,7 @@ const toDockerNode = (engine: Engine, container: InspectedContainer): DockerNode
     // dockerode's types lack this field.
     stopSignal: (info.Config as { StopSignal?: string }).StopSignal ?? 'SIGTERM',
     isSupervised: undefined,
+    hasTerminal: info.Config.Tty,
     device: undefined,
     helperImage: '',
     labels: {},

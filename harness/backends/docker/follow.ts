@@ -3,13 +3,13 @@
  * as long as there is a listener. The engine then resends the lines of the last second. We skip these duplicates by counting
  * them, because Podman's timestamps have only whole seconds.
  */
-import { PassThrough, Writable } from 'node:stream'
+import { PassThrough } from 'node:stream'
 import { milliseconds, realClock, sleep, wallTime } from '../../base/clock.ts'
 import { settleAll, succeeds } from '../../base/promises.ts'
 import type { Logs, PrintedLine } from '../../plugin/capabilities/logs.ts'
 import { callEngine } from '../shared/engine/engine.ts'
 import { toEngineTime } from './engine-time.ts'
-import { createTimestampStripper } from './logs.ts'
+import { createLogDecoder } from './logs.ts'
 import type { DockerNode } from './node.ts'
 
 /** The delay between attempts to open the log of a node that is down. */
@@ -61,14 +61,8 @@ class Follower {
       unread = lines.pop()!.slice(0, LONGEST_LINE)
       for (const line of lines) this.handleLine(line)
     })
-    const withoutInnerTime = createTimestampStripper()
-    const frames = new Writable({
-      write: (payload: Buffer, _, done) => {
-        output.write(withoutInnerTime(payload))
-        done()
-      },
-    })
-    this.node.engine.modem.demuxStream(stream, frames, frames)
+    const decode = createLogDecoder(this.node)
+    stream.on('data', (chunk: Buffer) => output.write(decode(chunk)))
     const destroy = (): void => void stream.destroy()
     this.signal.addEventListener('abort', destroy)
     stream.on('error', destroy).on('close', () => {

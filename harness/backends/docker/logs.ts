@@ -2,6 +2,7 @@
 
 import { createWriteStream } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
+import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
 import { locateLog } from '../../../results/store.ts'
@@ -29,27 +30,41 @@ export const saveLogs = async (
   )
 }
 
+/** dockerode streams a log only with `follow`. Otherwise it parses a log without frames if that happens to be JSON. */
+const requestLog = ({ modem }: Engine, container: string, options: object) =>
+  promisify(modem.dial.bind(modem))({
+    method: 'GET',
+    path: `/containers/${container}/logs?`,
+    options,
+    isStream: true,
+    statusCodes: { 200: true, 404: 'no such container', 500: 'server error' },
+  }) as Promise<AsyncIterable<Buffer>>
+
 async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGenerator<Buffer> {
   const from = await toSeconds(node, since ?? new Date(0))
   const query = { stdout: true, stderr: true, timestamps: true, since: from }
   for (const container of [...node.earlier, node.container]) {
-    // Make the request by hand, because dockerode streams a log only with `follow`.
-    const request = {
-      method: 'GET',
-      path: `/containers/${container}/logs?`,
-      options: query,
-      isStream: true,
-      statusCodes: { 200: true, 404: 'no such container', 500: 'server error' },
-    }
-    const framed = await promisify(node.engine.modem.dial.bind(node.engine.modem))(request)
-    const withoutInnerTime = createTimestampStripper()
-    let rest = Buffer.alloc(0)
-    for await (const chunk of framed as AsyncIterable<Buffer>) {
-      rest = Buffer.concat([rest, chunk])
-      const end = findLastFrameEnd(rest)
-      yield Buffer.concat(splitFrames(rest.subarray(0, end)).map(withoutInnerTime))
-      rest = rest.subarray(end)
-    }
+    const decode = createLogDecoder(node)
+    for await (const chunk of await requestLog(node.engine, container, query)) yield decode(chunk)
+  }
+}
+
+/** A terminal puts a carriage return before each line feed. */
+const withoutReturns = (output: Buffer): Buffer =>
+  Buffer.from(output.filter((byte) => byte !== 0x0d))
+
+/** Returns a function that turns the chunks of a log with timestamps into its lines. It must see all chunks, in order. */
+export const createLogDecoder = ({
+  hasTerminal,
+}: Pick<DockerNode, 'hasTerminal'>): ((chunk: Buffer) => Buffer) => {
+  if (hasTerminal) return withoutReturns
+  const withoutInnerTime = createTimestampStripper()
+  let rest = Buffer.alloc(0)
+  return (chunk) => {
+    const framed = Buffer.concat([rest, chunk])
+    const end = findLastFrameEnd(framed)
+    rest = framed.subarray(end)
+    return Buffer.concat(splitFrames(framed.subarray(0, end)).map(withoutInnerTime))
   }
 }
 
@@ -57,7 +72,7 @@ async function* streamLog(node: DockerNode, since: Date | undefined): AsyncGener
  * Each log frame starts with a timestamp. Podman sends one frame per write, so a line that was written in pieces, such as a
  * Go panic, would have timestamps in the middle. The returned function strips those. It must see all frames, in order.
  */
-export const createTimestampStripper = (): ((payload: Buffer) => Buffer) => {
+const createTimestampStripper = (): ((payload: Buffer) => Buffer) => {
   let isInLine = false
   return (payload) => {
     const kept = isInLine ? payload.subarray(payload.indexOf(' ') + 1) : payload
@@ -94,19 +109,19 @@ const toSeconds = async ({ engine }: DockerNode, time: Date): Promise<number> =>
 
 const readLog = async (
   engine: Engine,
-  { name, container }: Pick<DockerNode, 'name' | 'container'>,
+  { name, container, hasTerminal }: DockerNode,
   {
     tail,
     ...options
   }: { readonly tail: number; readonly timestamps: boolean; readonly since?: number },
 ): Promise<Buffer> => {
-  const all = { stdout: true, stderr: true, follow: false as const, ...options }
+  const all = { stdout: true, stderr: true, ...options }
   // On Podman, fetch the whole log: with `tail`, it returns the pieces of a line in reverse order.
   const query = (await isPodman(engine)) ? all : { ...all, tail }
   const log = await callEngine(`read the log of ${name}`, async () =>
-    joinFrames(await engine.getContainer(container).logs(query)),
+    buffer(await requestLog(engine, container, query)),
   )
-  return keepLastLines(log, tail)
+  return keepLastLines(hasTerminal ? withoutReturns(log) : joinFrames(log), tail)
 }
 
 const keepLastLines = (log: Buffer, lines: number): Buffer => {

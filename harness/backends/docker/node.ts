@@ -83,6 +83,8 @@ export interface DockerNode {
   readonly dataFolder: string | undefined
   readonly stopSignal: string
   readonly isSupervised: true | undefined
+  /** The engine then sends its output without frames. */
+  readonly hasTerminal?: boolean | undefined
   readonly restartPolicy?: RestartPolicy | undefined
   readonly lifetime?: Lifetime | undefined
   /** When schism last restarted it during the first start. Errors that it logged earlier do not explain a later exit. */
@@ -129,6 +131,7 @@ export const createNode = async (engine: Engine, request: NodeRequest): Promise<
     dataFolder: request.spec.dataFolder,
     stopSignal: request.spec.stopSignal ?? 'SIGTERM',
     isSupervised: request.spec.isSupervised,
+    hasTerminal: request.spec.settings?.terminal,
     restartPolicy: chooseRestartPolicy(request.spec),
     lifetime: request.spec.settings,
     helperImage: request.agentImage,
@@ -249,6 +252,7 @@ const createContainer = (
       ...(spec.user === undefined ? {} : { User: spec.user }),
       ...(settings.workingFolder === undefined ? {} : { WorkingDir: settings.workingFolder }),
       OpenStdin: settings.openInput === true,
+      Tty: settings.terminal === true,
       Labels: { ...nodeLabels, ...(volume && { [labelKeys.disks]: agentImage }) },
       HostConfig: {
         ...hostSettings(settings),

@@ -57,6 +57,7 @@ export const COMMANDS = {
     hasInit: 'flag',
     memory: 'integer',
     hasOpenInput: 'flag',
+    hasTerminal: 'flag',
     isReadOnly: 'flag',
   },
   join_network: { ...NODE, owner: 'node' },

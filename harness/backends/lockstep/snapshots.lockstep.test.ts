@@ -69,6 +69,17 @@ test('a restore brings back the files of an image that a branch has changed or r
   expect(counts).toEqual(SHARED)
 })
 
+test('a restore keeps the terminal of a node, with its settings', async () => {
+  const image = mkdtempSync('/tmp/schism-image-')
+  onTestFinished(() => rmSync(image, { recursive: true }))
+  mkdirSync(join(image, 'tmp'))
+  const script = 'stty -echo; timeout --foreground 1 cat; stty > /dev/tty && stty echo && test -t 1'
+  const jail = { image, hasTerminal: true }
+  expect(await runBranches(['sh', '-c', script], { jail, onJail: mountHostPrograms })).toEqual(
+    SHARED,
+  )
+})
+
 test.each([
   ['unsaved_inotify', 'anon_inode:inotify is open'],
   ['unsaved_waiting_connection', 'a connection waits for its server'],

@@ -59,6 +59,8 @@ export interface JailSettings {
   readonly memory?: number
   /** Whether the input of the node's main process stays open. Otherwise it is empty. */
   readonly hasOpenInput?: boolean
+  /** Whether its input and output are a terminal. It needs an image. */
+  readonly hasTerminal?: boolean
   /** Whether the node can write only to its mounts. */
   readonly isReadOnly?: boolean
 }
@@ -220,6 +222,7 @@ export class Supervisor implements ClockedProcess {
       node,
       hostname,
       hasOpenInput: false,
+      hasTerminal: false,
       isReadOnly: false,
       ...defaults,
       ...settings,

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { execa } from 'execa'
 import { expect, onTestFinished, test } from 'vitest'
+import { locateLog } from '../../../results/store.ts'
 import { requireToolchain } from '../../testing/toolchains.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -20,6 +21,9 @@ const STAY = 'exec sleep 1000'
 /** The first two processes end when the clients have begun, and the third stays. */
 const endTwice = (code: number) =>
   `n=$(count); say start $n; [ $n = 3 ] && ${STAY}; until [ -e /shared/begun ]; do sleep 0.2; done; exit ${code}`
+
+const FIND_TERMINALS =
+  'for fd in 0 1 2; do [ -t $fd ] && say $fd; done; (echo to the terminal > /dev/tty) && say controlling'
 
 const waitFor = (name: string, condition: string) => ({ depends_on: { [name]: { condition } } })
 
@@ -87,6 +91,17 @@ const rows = (
       closed: service('input', `timeout 1 cat; say closed $?; ${STAY}`),
     },
     ['closed 0', 'open 124'],
+  ],
+  terminal: [
+    {
+      terminal: service(
+        'terminal',
+        `${FIND_TERMINALS}; timeout --foreground 1 cat; say input $? $TERM; ${STAY}`,
+        { tty: true },
+      ),
+      plain: service('terminal', `${FIND_TERMINALS}; ${STAY}`),
+    },
+    ['0', '1', '2', 'controlling', 'input 124 xterm'],
   ],
   files: [
     {
@@ -192,6 +207,8 @@ test('the services of a project observe the same under Docker Compose, in contai
       .split('\n')
     const last = lines.map((line) => JSON.parse(line)).findLast(({ type }) => type === 'ok')
     expect(byRow(last.value), `${backend}`).toEqual(expected)
+    const log = readFileSync(locateLog(join(cwd, `${backend}/latest/logs`), 'terminal'), 'utf8')
+    expect(log).toMatch(/^\S+Z to the terminal\n$/)
   }
 
   await execa('docker', ['build', '--tag', name, '.'], { cwd })

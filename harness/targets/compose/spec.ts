@@ -135,7 +135,8 @@ const settingsOf = (service: ComposeService): ContainerSettings => {
     withoutCapabilities: service.cap_drop,
     groups: service.group_add,
     // Keep stdin open on request, because a container that runs a shell exits when its stdin closes.
-    openInput: service.stdin_open || service.tty || undefined,
+    openInput: service.stdin_open || undefined,
+    terminal: service.tty || undefined,
     sysctls: sysctls && Object.fromEntries(kernel),
     limits: ulimits && Object.entries(ulimits).map(([name, limit]) => ({ name, ...limit })),
     sharedMemoryBytes: parseBytes.parse(withByteSuffix(service.shm_size ?? '')) ?? undefined,

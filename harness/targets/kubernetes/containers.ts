@@ -56,6 +56,7 @@ export const translateContainer = (
       ? '1g'
       : undefined,
     stdin_open: container.stdin,
+    tty: container.tty,
     healthcheck: probe?.kind === 'exec' ? { test: ['CMD', ...probe.argv] } : undefined,
   })
   const own = [...variables].flatMap(([name, value]) => (given.has(name) ? [] : value))

@@ -137,6 +137,7 @@ const container = z.object({
   ),
   restartPolicy: optional(z.string()),
   stdin: flag,
+  tty: flag,
 })
 export type Container = z.infer<typeof container>
 export type DownwardValue = z.infer<z.ZodObject<typeof downward>>

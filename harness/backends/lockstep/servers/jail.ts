@@ -231,13 +231,14 @@ export const createJail = (
   const hostname = findHostname(plan, all)
   const node = all.indexOf(plan)
   const { uid, gid, home } = findUser(plan)
-  const { init, openInput, readOnly, portRedirects = [] } = spec.settings ?? {}
+  const { init, openInput, terminal, readOnly, portRedirects = [] } = spec.settings ?? {}
   supervisor.createJail(node, hostname, {
     image: image.folder,
     user: uid,
     group: gid,
     hasInit: init === true,
     hasOpenInput: openInput === true,
+    hasTerminal: terminal === true,
     isReadOnly: readOnly === true,
   })
   const pod = all.indexOf(findPod(plan, all))
@@ -263,6 +264,7 @@ export const createJail = (
     PATH: DEFAULT_PATH,
     HOME: home,
     HOSTNAME: hostname,
+    ...(terminal && { TERM: 'xterm' }),
     ...Object.fromEntries(imageVariables),
     ...spec.env,
   }

@@ -63,8 +63,9 @@ SERVE(set_strobe) { set_clock_strobe(in.node, in.offset, in.period); }
 ANSWER(read_clock) { out->offset = measure_clock_offset(in.node); }
 
 SERVE(create_jail) {
-  create_jail(in.node, (JailSettings){in.hostname, in.image, in.user, in.group, in.has_init,
-                                      in.memory, in.has_open_input, in.is_read_only});
+  create_jail(in.node,
+              (JailSettings){in.hostname, in.image, in.user, in.group, in.has_init, in.memory,
+                             in.has_open_input, in.has_terminal, in.is_read_only});
 }
 
 SERVE(join_network) { in.node->jail->network_node = in.owner; }

@@ -103,6 +103,7 @@ static void mount_root(Node *node, const char *image) {
   char devices[64];
   snprintf(devices, sizeof devices, "%sdev", folder);
   create_devices(devices);
+  if (node->jail->settings.has_terminal) create_terminal(node->jail, devices);
   attach(node, devices, "/dev");
   attach(node, SANDBOX "/sys", "/sys");
 }

@@ -9,7 +9,7 @@ typedef struct {
   gid_t group;
   bool has_init; /* whether signals end process 1 as they end any other process */
   long memory;   /* the limit in bytes */
-  bool has_open_input, is_read_only;
+  bool has_open_input, has_terminal, is_read_only;
 } JailSettings;
 
 /* Connections from other nodes to the port `from` arrive at the port `to`. */
@@ -25,6 +25,7 @@ typedef struct Jail {
   int network;              /* its namespace */
   const Node *network_node; /* whose network its processes use: its own, or that of its pod */
   int relay_listener, raw_socket;
+  int terminal; /* its master side, if the jail has one */
   PortRedirect *redirects;
 } Jail;
 
@@ -40,6 +41,13 @@ void signal_process(pid_t pid, int signal);
 pid_t fork_into(const Node *node);
 void enter_jail(const Node *node);
 void enforce_memory_limit(Thread *thread);
+
+/* terminal.c. Each jail has its own /dev/pts, and its terminal is the first in it. */
+#define TERMINAL "/dev/pts/0"
+void create_terminal(Jail *jail, const char *devices);
+bool starts_with_terminal(const Node *node);
+int open_terminal(void);
+bool is_terminal_of(const Jail *jail, int copy);
 
 /* ids.c */
 pid_t read_inner_id(const Node *node, pid_t tid, const char *field);

@@ -65,7 +65,7 @@ static void move_bytes(Thread *thread, Layout layout, const Target *in, const Ta
   fcntl(in->copy, F_SETFL, flags | O_NONBLOCK);
   if (run_without_blocking(thread, out) > 0) thread->vain_polls = 0;
   fcntl(in->copy, F_SETFL, flags);
-  forward_output(&out->file);
+  forward_output(thread, out);
 }
 
 void handle_splice(Thread *thread) {

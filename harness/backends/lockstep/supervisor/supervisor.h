@@ -260,7 +260,7 @@ bool is_ready(const Target *target, short events);
 WaitResult wait_for_target(Thread *thread, const Target *target, short events);
 long find_socket_deadline(const Thread *thread, int socket, int option);
 long run_without_blocking(Thread *thread, const Target *target);
-void forward_output(const struct stat *pipe);
+void forward_output(const Thread *thread, const Target *target);
 
 /* disk-events.c */
 void report_unsynced(void);

@@ -184,13 +184,18 @@ void handle_read(Thread *thread) {
 typedef struct {
   Tree *tree;
   int fd;
+  int reader; /* the supervisor's end */
 } Output;
 
-static Output find_output(const struct stat *file) {
+static Output find_output(const Thread *thread, const Target *target) {
+  const struct stat *file = &target->file;
+  const Jail *jail = thread->process->tree->node->jail;
+  if (S_ISCHR(file->st_mode) && is_terminal_of(jail, target->copy) && jail->first)
+    return (Output){jail->first->tree, 1, jail->terminal};
   for (int fd = 1; fd <= 2 && S_ISFIFO(file->st_mode); fd++)
     FOR_EACH(Tree, tree, trees)
       if (file->st_ino == tree->output_inodes[fd - 1] && file->st_dev == tree->pipe_device)
-        return (Output){tree, fd};
+        return (Output){tree, fd, tree->outputs[fd - 1]};
   return (Output){0};
 }
 
@@ -202,10 +207,10 @@ static void send_output(Output output, size_t size) {
 }
 
 /* If a file is the output of a process tree, this sends what the kernel has put into it. */
-void forward_output(const struct stat *pipe) {
-  Output output = find_output(pipe);
+void forward_output(const Thread *thread, const Target *target) {
+  Output output = find_output(thread, target);
   if (!output.tree) return;
-  for (ssize_t size; (size = read(output.tree->outputs[output.fd - 1], part, MAX_OUTPUT_PART)) > 0;)
+  for (ssize_t size; (size = read(output.reader, part, MAX_OUTPUT_PART)) > 0;)
     send_output(output, size);
 }
 
@@ -244,7 +249,7 @@ static void write_in_parts(Thread *thread, const Target *target, size_t total) {
 static void write_to(Thread *thread, const Target *target) {
   if (S_ISREG(target->file.st_mode)) return note_file_write(&target->file);
   thread->vain_polls = 0;
-  Output output = find_output(&target->file);
+  Output output = find_output(thread, target);
   if (output.tree) return write_output(thread, output);
   bool is_socket = S_ISSOCK(target->file.st_mode);
   if (is_socket && (is_udp(target->copy) ? send_datagrams(thread, target->copy)

@@ -54,6 +54,11 @@ static _Noreturn void become_tree(Node *node, char *const argv[], char *const en
   reset_process();
   install_filter(false);
   sched_yield();
+  if (starts_with_terminal(node)) {
+    int terminal = open_terminal();
+    for (int fd = 0; fd < 3; fd++) dup2(terminal, fd);
+    close(terminal);
+  }
   /* `execvp` searches the PATH of `environ`. */
   environ = (char **)env;
   execvp(argv[0], argv);

@@ -58,6 +58,16 @@ static void describe_special(Object *object, const char *name, const char *info)
     refuse("%s is open", name);
 }
 
+/* The supervisor's side lasts as long as its jail. A program's side opens again by its name. */
+static bool save_terminal(Object *object) {
+  if (!object->holder) return ioctl(object->fd, TIOCGPTN, &(int){0}) == 0;
+  if (!is_terminal_of(object->jail, object->fd)) return false;
+  object->kind = NAMED;
+  object->place = (Place){object->jail, TERMINAL};
+  object->terminal = allot(sizeof *object->terminal);
+  return tcgetattr(object->fd, object->terminal) == 0;
+}
+
 static void describe(Object *object, const char *info) {
   char name[PATH_MAX] = "";
   mode_t mode = object->status.st_mode;
@@ -66,6 +76,7 @@ static void describe(Object *object, const char *info) {
   if (object->flags & O_ASYNC) return refuse("a descriptor sends signals");
   if (S_ISSOCK(mode) && !is_path) return save_socket(object);
   if (S_ISFIFO(mode) && !is_path) return save_pipe(object);
+  if (S_ISCHR(mode) && save_terminal(object)) return;
   if (!find_path(object->fd, name) || *name != '/') return describe_special(object, name, info);
   object->kind = NAMED;
   object->place = (Place){object->jail, allot_text(name)};
@@ -172,7 +183,7 @@ static void save_place(Object *object) {
 /* Call this after the files are saved. */
 void save_places(void) {
   FOR_EACH(Object, object, snapshot->objects)
-    if (object->kind == NAMED && !obstacle) save_place(object);
+    if (object->kind == NAMED && !object->terminal && !obstacle) save_place(object);
 }
 
 void close_copies(void) {
@@ -211,8 +222,10 @@ static void restore_pipe(const Object *any) {
 
 static int open_again(const Object *object) {
   int flags = object->flags & O_PATH ? O_PATH | O_NOFOLLOW : object->flags & STATUS_FLAGS;
+  if (object->terminal) flags |= O_NOCTTY;
   int fd = object->nameless ? reopen(object->nameless->fd, flags & ~O_NOFOLLOW)
                             : open_place(object->place, flags);
+  if (object->terminal) tcsetattr(fd, TCSANOW, object->terminal);
   if (object->value) lseek(fd, object->value, SEEK_SET);
   return fd;
 }

@@ -40,6 +40,9 @@ static void describe_family(SavedProcess *saved, pid_t pid, const char *status, 
   if (read_stat_field(stat, 38) != SIGCHLD ||
       syscall(SYS_kcmp, pid, saved->parent, KCMP_VM, 0, 0) == 0)
     refuse("a process is no ordinary child");
+  /* A restore gives the terminal to the group of process 1. */
+  if (read_stat_field(stat, 7) && read_stat_field(stat, 8) != read_stat_field(stat, 6))
+    refuse("a job has the terminal");
 }
 
 static const char *read_path(const Process *process, const char *name) {

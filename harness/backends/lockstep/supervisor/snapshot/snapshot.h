@@ -17,6 +17,7 @@
 #include <dirent.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <termios.h>
 
 /* A restore rewinds all variables except those with this mark. */
 #define LASTING __attribute__((section("lasting")))
@@ -231,6 +232,7 @@ typedef struct Object {
   Place place;
   Nameless *nameless;
   Bytes unread;
+  struct termios *terminal; /* the settings, if it is the terminal of its jail */
   Socket *socket;
   LIST(Interest) interests;
 } Object;

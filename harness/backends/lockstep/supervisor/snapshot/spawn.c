@@ -132,6 +132,7 @@ static _Noreturn void become_process(const SavedProcess *saved, int channel) {
       syscall(SYS_close_range, own + 1, ~0U, 0))
     _exit(FAILURE_CODE);
   reset_process();
+  if (starts_with_terminal(saved->node)) close(open_terminal());
   setrlimit(RLIMIT_STACK, &saved->limits[RLIMIT_STACK]);
   install_filter(true);
   execve(saved->program, (char *[]){(char *)saved->program, NULL}, (char *[]){NULL});
