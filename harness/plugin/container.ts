@@ -51,11 +51,15 @@ export interface ImageBuild {
   readonly secrets?: Readonly<Record<string, string>>
 }
 
-/** A local file or folder, mounted read-only as it was when the run began. */
+/** A local file or folder, mounted as it was when the run began. */
 export interface BindMount {
   /** An absolute local path. */
   readonly from: string
   readonly to: string
+  /** All containers that set this for the path get the same copy of it. */
+  readonly isShared?: true
+  /** Only for a shared one. Default: it is read-only. */
+  readonly isWritable?: true
 }
 
 /** A local file or folder that is copied into a container before its first start. */
@@ -123,6 +127,8 @@ export interface ContainerSettings {
   readonly schedule?: CronSchedule
   /** Nothing says that the container must keep running. If it ends with code 0 and is not restarted, it has done its work. */
   readonly mayFinish?: true
+  /** Set with `mayFinish` if the user can declare jobs, and may have missed this one. */
+  readonly mayBeJob?: true
   /** The container is a helper that does a job and exits. The system is not ready before it has exited with code 0. */
   readonly isOneShot?: true
   /** Health check, run in the container. Exit code 0 means ready. */

@@ -8,7 +8,7 @@ import bytes from 'bytes'
 import type { Container, MountSettings } from 'dockerode'
 import { UsageError } from '../../base/errors.ts'
 import { settleAll } from '../../base/promises.ts'
-import type { ContainerSettings, Copy, NodeSpec, OwnedText } from '../../plugin/container.ts'
+import type { BindMount, ContainerSettings, NodeSpec, OwnedText } from '../../plugin/container.ts'
 import { type ArchiveEntry, packEntries } from '../shared/engine/archive.ts'
 import { callEngine, describeEngine, type Engine } from '../shared/engine/engine.ts'
 import type { Labels } from '../shared/engine/labels.ts'
@@ -81,12 +81,13 @@ export class Uploads {
     return { mounts, copyInto }
   }
 
-  private async share({ from, to }: Copy): Promise<MountSettings> {
+  private async share({ from, to, isShared, isWritable }: BindMount): Promise<MountSettings> {
+    const key = JSON.stringify([from, isShared])
     const mount =
-      this.shared.get(from) ??
-      this.list(from, false).then(({ entries }) => this.mount(entries, to, false))
-    this.shared.set(from, mount)
-    return { ...(await mount), Target: to }
+      this.shared.get(key) ??
+      this.list(from, isShared === true).then(({ entries }) => this.mount(entries, to, false))
+    this.shared.set(key, mount)
+    return { ...(await mount), Target: to, ReadOnly: !isWritable }
   }
 
   private list(from: string, isWritable: boolean): Promise<LocalFiles> {

@@ -331,6 +331,11 @@ test('only the ignored keys and mounts that may bring an effect count as left ou
   const file = compose(`
 services:
   a: {image: a, post_start: [{command: ls}], cpus: 1, network_mode: bridge}
-  b: {image: a, volumes: ["/var/run/docker.sock:/run/docker.sock", "/proc:/host"]}`)
-  expect(listOmittedParts(file, ['a', 'b'])).toEqual(['post_start of a', '/run/docker.sock of b'])
+  b: {image: a, volumes: ["/var/run/docker.sock:/run/docker.sock", "/proc:/host"]}
+  c: {image: a, volumes: [{type: volume, source: v, target: /v, volume: {subpath: q}}]}`)
+  expect(listOmittedParts(file, ['a', 'b', 'c'])).toEqual([
+    'post_start of a',
+    '/run/docker.sock of b',
+    'the subpath q of c',
+  ])
 })

@@ -71,7 +71,8 @@ const parts = {
     ignored: { [newNetworkReason]: 'link_local_ips mac_address driver_opts interface_name' },
   },
   mount: {
-    known: Object.keys(mountSchema.shape),
+    // schism reads `volume` only to know what it leaves out.
+    known: Object.keys(mountSchema.omit({ volume: true }).shape),
     harmless: 'consistency bind',
     ignored: {
       'containers get the whole volume, with the image’s files in it': 'volume',

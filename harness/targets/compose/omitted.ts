@@ -1,6 +1,6 @@
 /** Lists what schism leaves out of a deployment, as far as an effect of the application may depend on it. */
 import type { ComposeProject } from './read.ts'
-import { listMountedSockets } from './volumes.ts'
+import { listMountedSockets, listSubpaths } from './volumes.ts'
 
 /** The ignored keys that run a command, or let two containers exchange data. */
 const ACTIVE_KEYS = ['pre_start', 'post_start', 'volumes_from', 'network_mode']
@@ -12,5 +12,7 @@ export const listOmittedParts = (
   file.manifests?.omitted ??
   services.flatMap((service) => {
     const keys = file.listIgnoredKeys(service).filter((key) => ACTIVE_KEYS.includes(key))
-    return [...keys, ...listMountedSockets(file, service)].map((part) => `${part} of ${service}`)
+    return [...keys, ...listMountedSockets(file, service), ...listSubpaths(file, service)].map(
+      (part) => `${part} of ${service}`,
+    )
   })

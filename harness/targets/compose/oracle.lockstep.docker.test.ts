@@ -64,6 +64,28 @@ const rows = (
     },
     ['new', 'old'],
   ],
+  inner: [
+    {
+      outer: service(
+        'inner',
+        `${awaitFiles('/all/part', 1)}; say $(ls /all/part); ${STAY}`,
+        mount('./tree:/all'),
+      ),
+      inner: service('inner', `touch /part/new; ${STAY}`, mount('./tree/part:/part')),
+    },
+    ['new'],
+  ],
+  file: [
+    {
+      follower: service(
+        'file',
+        `until grep -q new /in; do sleep 0.2; done; say $(cat /in); ${STAY}`,
+        mount('./file:/in:ro'),
+      ),
+      appender: service('file', `echo new >> /out; ${STAY}`, mount('./file:/out')),
+    },
+    ['old new'],
+  ],
   volume: [
     {
       twins: service('volume', `mktemp -p /own; ${awaitFiles('/own', 2)}; say both; ${STAY}`, {
@@ -182,7 +204,8 @@ test('the services of a project observe the same under Docker Compose, in contai
   writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify(project))
   writeFileSync(join(cwd, 'Dockerfile'), 'FROM schism/base:bookworm\nENV BUILT=yes\n')
   writeFileSync(join(cwd, 'test.mjs'), TEST)
-  mkdirSync(join(cwd, 'box'))
+  for (const folder of ['box', 'tree']) mkdirSync(join(cwd, folder))
+  writeFileSync(join(cwd, 'file'), 'old\n')
   writeFileSync(join(cwd, 'box/old'), 'old')
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(root, join(cwd, 'node_modules/schism'))

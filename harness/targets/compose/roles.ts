@@ -1,6 +1,6 @@
 /** Tells the applications of a compose file from their databases, so that a test needs no list of services. */
-import { posix } from 'node:path'
 import type { Protocol } from '../../plugin/protocol.ts'
+import { namesDatabase } from './databases.ts'
 import type { ComposeProject } from './read.ts'
 import { countReplicas, isJob, matchServices, type WantedServices } from './select.ts'
 import { findHealthCommand, listTcpPorts, readRestartPolicy } from './spec.ts'
@@ -8,14 +8,6 @@ import { findHealthCommand, listTcpPorts, readRestartPolicy } from './spec.ts'
 /** `job`: it ends when its work is done. `idle`: it only holds commands. `optional`: it has a profile, or no replicas. */
 export type ServiceRole = 'application' | 'database' | 'job' | 'idle' | 'optional'
 
-/** Matches the names of images and programs of databases, caches and brokers. */
-const DATABASE = new RegExp(
-  `^(${[
-    'postgres(ql)?|postgis|pgvector|timescaledb|pgbouncer|cockroach|yugabyte|mysqld?|mariadbd?|percona|mssql|clickhouse',
-    'redis|redis-stack|valkey|keydb|dragonfly|memcached|mongod?|mongodb|cassandra|scylla|couchdb|neo4j|influxdb|dynamodb-local',
-    'elasticsearch|opensearch|meilisearch|qdrant|etcd|consul|zookeeper|(cp-)?kafka|redpanda|rabbitmq|nats|mosquitto|minio|localstack',
-  ].join('|')})(-server)?$`,
-)
 const DATABASE_PORTS = [
   1433, 2181, 2379, 3306, 4222, 5432, 5672, 6379, 9042, 9092, 11211, 26257, 27017,
 ]
@@ -25,12 +17,11 @@ const IDLE = /\b(sleep (inf(inity)?|\d{4,})|tail -[fF] \/dev\/null)$/
 export const findRole = (file: ComposeProject, name: string): ServiceRole => {
   if (file.hasProfile(name) || countReplicas(file, name) === 0) return 'optional'
   if (isJob(file, name)) return 'job'
-  const { image = '', build, entrypoint = [], command = [] } = file.service(name)
+  const { entrypoint = [], command = [] } = file.service(name)
   const argv = [...entrypoint, ...command]
   if (IDLE.test(argv.join(' ').trim())) return 'idle'
-  const names = [build === undefined ? image.replace(/(:[^/]*)?(@.*)?$/, '') : '', argv[0] ?? '']
   const isDatabase =
-    names.some((one) => DATABASE.test(posix.basename(one))) ||
+    namesDatabase(file, name) ||
     listTcpPorts(file, name).some((port) => DATABASE_PORTS.includes(port))
   return isDatabase ? 'database' : 'application'
 }

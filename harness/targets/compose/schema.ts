@@ -112,6 +112,7 @@ export const mountSchema = z.object({
   source: optional(z.string()),
   target: z.string(),
   read_only: optional(flag),
+  volume: optional(z.object({ subpath: optional(z.string()) })),
   tmpfs: optional(z.object({ size: optional(text), mode: optional(text) })),
 })
 

@@ -1,16 +1,17 @@
 /**
- * Decides where the services store their data. Containers that the file gives one volume or one writable folder share it. Any other
- * is a container's own, so that a disk fault can affect it. Writable bind mounts are copies, because a test must not change the
+ * Decides where the services store their data. Containers that the file gives one volume, or one writable folder or file, share it.
+ * Any other is a container's own, so that a disk fault can affect it. Writable bind mounts are copies, because a test must not change the
  * user's files.
  */
 
 import { createHash } from 'node:crypto'
 import { type Stats, statSync } from 'node:fs'
-import { isAbsolute } from 'node:path'
-import { splitAtColons } from '../../../results/platform.ts'
+import { isAbsolute, posix } from 'node:path'
+import { isInside, relativePath, splitAtColons } from '../../../results/platform.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { BindMount, Copy, VolumeMount } from '../../plugin/container.ts'
 import { whyNameInvalid } from '../container-rules.ts'
+import { namesDatabase } from './databases.ts'
 import type { ComposeProject } from './read.ts'
 import { countReplicas } from './select.ts'
 
@@ -22,6 +23,8 @@ interface Mount {
   readonly readOnly: boolean
   /** Mount options of a tmpfs. */
   readonly options?: string
+  /** Set if the file declares only a mount of a folder above it. */
+  readonly isImplied?: true
 }
 
 /** Identifies one container of a service. It also lists all services that take part in the test. */
@@ -32,12 +35,16 @@ export interface ServiceContainer {
 }
 
 export const planStorage = (file: ComposeProject, place: ServiceContainer) => {
-  const kept = mountsOf(file, place.service).map((mount) => planMount(file, mount, place))
+  const mounts = listMounts(file, place.service, place)
+  const kept = mounts.map((mount) => planMount(file, mount, place))
   // A copied folder more often holds the code than the data, unless its path says otherwise.
   const rank = ({ copy }: MountPlan) =>
     Number(copy !== undefined && !/data|^\/var\/lib\//.test(copy.to))
   const own = kept.toSorted((a, b) => rank(a) - rank(b)).flatMap((one) => one.own ?? [])
-  const [dataFolder, ...further] = own
+  // A disk fault would also undo what other containers have written there.
+  const common = mounts.filter(({ isImplied }, at) => isImplied || kept[at]!.bind?.isShared)
+  const dataFolder = own.find((folder) => !common.some(({ to }) => isBelow(folder, to)))
+  const further = own.filter((folder) => folder !== dataFolder)
   const memory = (file.service(place.service).tmpfs ?? []).map((entry) => {
     const [to, options = ''] = splitAtColons(entry)
     return { to: to!, options }
@@ -99,6 +106,8 @@ const planMount = (file: ComposeProject, mount: Mount, place: ServiceContainer):
   if (found === undefined) return { own: to, isMissing: true }
   if (!found.isDirectory() && !found.isFile())
     return { leftOut: 'it is neither a file nor a folder' }
+  if (found.isFile() && isWrittenAndShared(file, listSharers(file, mount, place)))
+    return { bind: { from: from!, to, isShared: true, ...(!readOnly && { isWritable: true }) } }
   if (readOnly) return { bind: { from: from!, to } }
   return { ...(found.isDirectory() ? { own: to } : {}), copy: { from: from!, to } }
 }
@@ -106,14 +115,14 @@ const planMount = (file: ComposeProject, mount: Mount, place: ServiceContainer):
 /** Makes one volume of a local folder that several containers mount, if one may write to it. The first of them fills it. */
 const shareFolder = (file: ComposeProject, mount: Mount, place: ServiceContainer) => {
   const sharers = listSharers(file, mount, place)
-  if (!isShared(file, sharers) || sharers.every(({ readOnly }) => readOnly)) return undefined
+  if (!isWrittenAndShared(file, sharers)) return undefined
   // A copy of another local file inside the folder would show in all containers.
   const hasInnerCopy = sharers.some(({ service, to }) =>
     mountsOf(file, service).some(
       (inner) =>
         inner.kind === 'bind' &&
         !inner.readOnly &&
-        inner.to.startsWith(`${to}/`) &&
+        isBelow(to, inner.to) &&
         findSource(file, inner.from!, place)?.isFile(),
     ),
   )
@@ -148,6 +157,12 @@ export const listMountedSockets = (file: ComposeProject, service: string): reado
     kind === 'bind' && from!.endsWith('.sock') ? [to] : [],
   )
 
+/** A service gets the whole volume instead. */
+export const listSubpaths = (file: ComposeProject, service: string): readonly string[] =>
+  (file.service(service).volumes ?? []).flatMap((one) =>
+    typeof one !== 'string' && one.volume?.subpath ? [`the subpath ${one.volume.subpath}`] : [],
+  )
+
 /** Tells the user how the run's volumes differ from the file. */
 export const reportVolumeDifferences = (file: ComposeProject, place: ServiceContainer): void => {
   const { service } = place
@@ -175,13 +190,9 @@ export const reportVolumeDifferences = (file: ComposeProject, place: ServiceCont
 }
 
 /** Lists the mounts of the same volume or local path, by all services. */
-const listSharers = (
-  file: ComposeProject,
-  { kind, from }: Mount,
-  { participants }: ServiceContainer,
-) =>
-  participants.flatMap((service) =>
-    mountsOf(file, service)
+const listSharers = (file: ComposeProject, { kind, from }: Mount, place: ServiceContainer) =>
+  place.participants.flatMap((service) =>
+    listMounts(file, service, place)
       .filter((other) => from !== undefined && other.kind === kind && other.from === from)
       .map((other) => ({ ...other, service })),
   )
@@ -191,6 +202,46 @@ const isShared = (
   sharers: readonly { readonly service: string }[],
 ): boolean =>
   sharers.some(({ service }) => service !== sharers[0]!.service || countReplicas(file, service) > 1)
+
+const isWrittenAndShared = (
+  file: ComposeProject,
+  sharers: ReturnType<typeof listSharers>,
+): boolean => isShared(file, sharers) && sharers.some(({ readOnly }) => !readOnly)
+
+const isBelow = (folder: string, path: string): boolean => path.startsWith(posix.join(folder, '/'))
+
+/**
+ * Lists the mounts of a service, and the parts of its local folders that other services mount. With `.:/app` here and `./data:/data`
+ * there, it also has `./data:/app/data`. A database keeps its folder to itself, because it would otherwise lose its disk faults.
+ */
+const listMounts = (
+  file: ComposeProject,
+  service: string,
+  place: ServiceContainer,
+): readonly Mount[] => {
+  const declared = mountsOf(file, service)
+  const others = place.participants
+    .filter((other) => other !== service && !namesDatabase(file, other))
+    .flatMap((other) => listLocalMounts(file, other))
+  const implied = listLocalMounts(file, service).flatMap((outer) =>
+    others.flatMap(({ from, readOnly }): readonly Mount[] => {
+      if (!isInside(outer.from!, from!)) return []
+      // A read-only folder has no place for a mount that it lacks.
+      if (outer.readOnly && (readOnly || !findSource(file, from!, place))) return []
+      const to = posix.join(outer.to, relativePath(outer.from!, from!))
+      const isHidden = declared.some(
+        (one) => isBelow(outer.to, one.to) && isBelow(one.to, `${to}/`),
+      )
+      return isHidden ? [] : [{ ...outer, from, to, isImplied: true }]
+    }),
+  )
+  return [...declared, ...new Map(implied.map((mount) => [mount.to, mount])).values()]
+}
+
+const listLocalMounts = (file: ComposeProject, service: string): readonly Mount[] =>
+  mountsOf(file, service).filter(
+    ({ kind, from }) => kind === 'bind' && !HOST_SYSTEM_PATH.test(from!),
+  )
 
 const mountsOf = (file: ComposeProject, service: string): readonly Mount[] =>
   (file.service(service).volumes ?? []).map((volume, at) => {

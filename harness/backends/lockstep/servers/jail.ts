@@ -153,6 +153,9 @@ const nameVolume = ({ name, isDataFolder }: VolumeMount, all: readonly JailPlan[
   return `volume-${volumes.findIndex((other) => other.name === name)}`
 }
 
+const nameSharedFile = (path: string, all: readonly JailPlan[]): string =>
+  `shared-${all.flatMap(({ spec }) => spec.settings?.binds ?? []).findIndex(({ from }) => from === path)}`
+
 /** Outer mounts come first, as in a container, because they would otherwise hide the inner ones. */
 const planMounts = (plan: JailPlan, all: readonly JailPlan[]): readonly Mount[] => {
   const { spec, image } = plan
@@ -171,8 +174,8 @@ const planMounts = (plan: JailPlan, all: readonly JailPlan[]): readonly Mount[] 
     { name: `memory-${node}-shm`, target: '/dev/shm', isEmptied: true },
     ...(data ? [fromImage(nameData(node), data)] : []),
     ...volumes.map((volume) => fromImage(nameVolume(volume, all), volume.to, volume.hidesImage)),
-    ...binds.map(({ from, to }, nth) => ({
-      name: `bind-${node}-${nth}`,
+    ...binds.map(({ from, to, isShared }, nth) => ({
+      name: isShared ? nameSharedFile(from, all) : `bind-${node}-${nth}`,
       target: to,
       source: realpathSync.native(from),
     })),
