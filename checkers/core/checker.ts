@@ -81,6 +81,8 @@ export const unknownCodes = [
   'starved-host',
   /** Something outside the test killed a node: it was neither a fault nor the out-of-memory killer. */
   'killed-from-outside',
+  /** The system failed after a fault had made a job run twice, which its deployment would not do. */
+  'repeated-job',
   'differs-from-linux',
   /** The system seemed to fail while the controller had no contact with its containers. */
   'lost-contact',

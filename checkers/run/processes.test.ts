@@ -105,3 +105,11 @@ test('a server that does not start after a power failure has crashed, unless tha
     anomalies: [{ type: 'crash', summary: expect.stringContaining('--accept-failed-restart') }],
   })
 })
+
+test('a scheduled job that only fails, also without a fault, leaves no verdict', () => {
+  const run = (at: number, hasSucceeded: boolean) =>
+    observationEvents(at, { kind: 'scheduled-job', node: 'mail', ended: { hasSucceeded, upMs: 1 } })
+  expect(judge(run(5, false), partition)).toMatchObject({ code: 'unexpected-error' })
+  expect(judge(run(5, false), run(6, true)).valid).toBe(true)
+  expect(judge(partition, run(15, false)).valid).toBe(true)
+})

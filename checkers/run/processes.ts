@@ -47,8 +47,8 @@ export interface CrashOptions {
 export const createCrashChecker = (options: CrashOptions): Checker =>
   withRules([runRules.crash], (history) => {
     const exits = findObservations(history, 'exit')
-    if (exits.length === 0) return { valid: true }
     const episodes = readEpisodes(history)
+    if (exits.length === 0) return judgeScheduledJobs(history, episodes)
     const explained = exits.map((exit) => ({
       exit,
       excuse: findExcuse(exit, episodes, history, options),
@@ -59,14 +59,34 @@ export const createCrashChecker = (options: CrashOptions): Checker =>
     const unexplained = explained.flatMap(({ exit, excuse }) =>
       excuse === undefined ? [exit] : [],
     )
-    return { ...judgeExits(unexplained, episodes), stats: { exits: exits.length }, notes }
+    const verdict =
+      unexplained.length > 0
+        ? judgeExits(unexplained, episodes)
+        : judgeScheduledJobs(history, episodes)
+    return { ...verdict, stats: { exits: exits.length }, notes }
   })
+
+/** A failure is a job's usual way to ask for another try. But a job that never succeeds, even without a fault, is broken. */
+const judgeScheduledJobs = (history: History, episodes: readonly Episode[]): Verdict => {
+  const runs = findObservations(history, 'scheduled-job')
+  const failed = runs.find(({ node, ended, time }) => {
+    if (ended === undefined || runs.some((one) => one.node === node && one.ended?.hasSucceeded))
+      return false
+    const start = time - ended.upMs * 1e6
+    return episodes.every(
+      ({ requestedAt, healedAt = Infinity }) =>
+        time < requestedAt || start > healedAt + EXIT_GRACE_NS,
+    )
+  })
+  if (failed === undefined) return { valid: true }
+  const reason = `the scheduled job ${failed.node} failed in all its runs, also at ${formatTime(failed.time)}, without a fault`
+  return { valid: 'unknown', code: 'unexpected-error', reason }
+}
 
 const judgeExits = (exits: readonly Exit[], episodes: readonly Episode[]): Verdict => {
   const crashes = exits.filter(({ killedBy }) => killedBy === undefined)
   if (crashes.length > 0) return { valid: false, anomalies: [describeCrashes(crashes, episodes)] }
-  const [killed] = exits
-  if (killed === undefined) return { valid: true }
+  const killed = exits[0]!
   const what = `${killed.node} was killed at ${formatTime(killed.time)}`
   return killed.killedBy === 'lack-of-memory'
     ? { valid: 'unknown', code: 'starved-host', reason: `${what}: the host ran out of memory` }
@@ -78,16 +98,13 @@ const describeCrashes = (crashes: readonly Exit[], episodes: readonly Episode[])
   const first = crashes[0]!
   const others = crashes.length - 1
   const more = others === 0 ? '' : ` (and ${pluralize(others, 'later exit')})`
-  const job = first.mayBeJob
-    ? `; if ${first.node} is a job that cannot run twice, list it in the test's jobs`
-    : ''
   const { node, time } = first
   const tearing = findTornWriteFault(episodes, first)
   const restart =
     tearing !== undefined && isOrderly(first) && findStart(first) >= tearing.requestedAt
       ? `; it had started after the fault ${formatEpisodeName(tearing)}, and --accept-failed-restart accepts a refusal of torn files`
       : ''
-  return { type: 'crash', summary: describeExit(first) + more + job + restart, ops: [], node, time }
+  return { type: 'crash', summary: describeExit(first) + more + restart, ops: [], node, time }
 }
 
 const describeExit = ({ node, time, signal, exitCode, logLine }: Exit): string => {

@@ -246,11 +246,18 @@ export type Observation =
       readonly cannotFail?: true
       /** Present if the history masks secrets: why each true answer is wrong, or null if it is right. */
       readonly unmasked?: readonly (readonly [operation: number, problem: string | null])[]
+      /** Present if it masks secrets that a key function or a model reads: the key of each true input, or the model's verdict. */
+      readonly keys?: readonly (readonly [operation: number, key: string])[]
+      readonly verdict?: Json
     }
   /** At the end of a test, clients have called each action until it succeeded. */
   | { readonly kind: 'action-probe'; readonly actions: readonly ProbedAction[] }
-  /** The same run without its faults has ended, and these actions and queries worked then. */
-  | { readonly kind: 'control'; readonly working: readonly string[] }
+  /** The same run without its faults has ended, and these actions and queries worked then. `finished` are its jobs. */
+  | {
+      readonly kind: 'control'
+      readonly working: readonly string[]
+      readonly finished?: readonly string[]
+    }
   /** The parts of the user's deployment that schism does not run. */
   | { readonly kind: 'omitted'; readonly parts: readonly string[] }
   /** A job of the deployment has a schedule. With `ended`, one of its runs has just ended. */

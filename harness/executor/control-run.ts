@@ -1,7 +1,8 @@
-/** On virtual time, the same run without its faults shows whether they are why an action has stopped working. */
+/** On virtual time, the same run without its faults shows whether they have stopped an action or ended a service. */
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findPhaseStart } from '../../checkers/run/phases.ts'
+import { listFinishedJobs } from '../../checkers/run/repeated-jobs.ts'
 import { listWorkingActions } from '../../checkers/run/stopped-actions.ts'
 import type { Observation } from '../../checkers/shared/fault-events.ts'
 import { backendTraits } from '../../results/backends.ts'
@@ -38,11 +39,12 @@ export const planControl = async (run: RunRecord, folder: string): Promise<RunRe
  * @returns false if the control has not reached its end
  */
 export const recordControl = async (folder: string, controlFolder: string): Promise<boolean> => {
-  const working = listWorkingActions((await loadHistory({ path: controlFolder })).history)
+  const { history: control } = await loadHistory({ path: controlFolder })
+  const working = listWorkingActions(control)
   if (working === undefined) return false
   const { history } = await loadHistory({ path: folder })
   const { index, time } = history.event(history.length - 1)
-  const value: Observation = { kind: 'control', working }
+  const value: Observation = { kind: 'control', working, finished: listFinishedJobs(control) }
   const event = { index: index + 1, time, type: 'info', process: 'nemesis', f: 'observe', value }
   appendFileSync(join(folder, files.history), `${JSON.stringify(event)}\n`)
   return true

@@ -12,6 +12,7 @@ import { createPerformanceChecker } from '../../checkers/run/performance.ts'
 import { createCrashChecker } from '../../checkers/run/processes.ts'
 import { createProgressChecker } from '../../checkers/run/progress.ts'
 import { createRecoveryChecker } from '../../checkers/run/recovery.ts'
+import { excuseRepeatedJobs } from '../../checkers/run/repeated-jobs.ts'
 import { relaxForScript } from '../../checkers/run/script.ts'
 import type { RequestedLoad } from '../../checkers/run/slow-host.ts'
 import { excuseForcedDataLoss } from '../../checkers/run/tolerance.ts'
@@ -152,5 +153,6 @@ export const withRunCheckers = (run: RunRecord, own: Checkers): Checkers => {
     }),
     ...(run.assertions === 'on' && { 'run-assertions': excuseForcedDataLoss(assertionChecker) }),
   }
-  return { ...first, ...own, ...last }
+  const all = Object.entries<Checker>({ ...first, ...own, ...last })
+  return Object.fromEntries(all.map(([name, check]) => [name, excuseRepeatedJobs(check)]))
 }

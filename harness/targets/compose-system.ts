@@ -258,6 +258,7 @@ class Composed {
         isWaitedFor &&
         spec.settings?.restart === 'always' && { restart: 'on-failure' as const }),
       ...((isHelper || mayBeJob) && !isClientTarget && { mayFinish: true as const }),
+      ...(this.runs === 'actions' && mayBeJob && !isClientTarget && { mayBeJob: true as const }),
     }
     return { ...spec, settings, ...(settings.restart !== 'no' && { isSupervised: true }) }
   }

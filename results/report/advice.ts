@@ -87,6 +87,7 @@ const advice: AdviceTable = {
   'differs-from-linux':
     'Run the same command with the backend that the reason names. If the failure stays, it is real.',
   'killed-from-outside': 'Find out which process has killed the node, and run the test again.',
+  'repeated-job': "List the service in the test's jobs, so that it ends before the first fault.",
   'unexpected-answer':
     'If the application may answer so, let the query or its check handle that. Otherwise this is a bug.',
   'unexpected-error':

@@ -11,7 +11,7 @@ const PAUSE_MS = { first: 100, longest: 60_000, resetAfter: 10_000 }
 
 export type Lifetime = Pick<
   ContainerSettings,
-  'isOneShot' | 'restart' | 'maxRestarts' | 'mayFinish' | 'schedule'
+  'isOneShot' | 'restart' | 'maxRestarts' | 'mayFinish' | 'mayBeJob' | 'schedule'
 >
 
 export interface SupervisedContainer extends Lifetime {
@@ -48,6 +48,9 @@ export class Supervision {
     const isRestarted =
       (restart === 'always' || (restart === 'on-failure' && !hasSucceeded)) &&
       (this.restarts.get(node) ?? 0) < maxRestarts
+    // A policy would have repeated the job too.
+    const hasRunTwice = container?.mayBeJob && restart === 'no' && this.killed.has(node)
+    const final = hasRunTwice ? { ...exit, mayBeJob: true as const } : exit
     if (isRestarted) this.restartLater(container!, upMs)
     if (schedule !== undefined) {
       // A failure is a job's usual way to ask for another try, so it is no crash.
@@ -56,9 +59,8 @@ export class Supervision {
     } else if (isRestarted) observe({ ...exit, isSupervised: true })
     else if (hasSucceeded && mayFinish) {
       this.finished.add(exit.node)
-      if (!isHelper) observe({ ...exit, hasFinished: true })
-    } else if (mayFinish && this.killed.has(exit.node)) observe({ ...exit, mayBeJob: true })
-    else if (!isHelper || restart !== undefined) observe(exit)
+      if (!isHelper) observe({ ...final, hasFinished: true })
+    } else if (!isHelper || restart !== undefined) observe(final)
   }
 
   /** Starts each job that has a schedule at its times, until `stop`. @param dateMs the containers' wall clock now */
