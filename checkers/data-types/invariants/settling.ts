@@ -53,14 +53,21 @@ const explainMissingPart = (history: History, from: number, to: number): string 
   const [omitted] = findObservations(history, 'omitted')
   if (omitted) return `schism has left out ${omitted.parts.join(', ')}`
   const all = findObservations(history, 'scheduled-job')
-  const done = all.filter(
-    ({ ended, time }) => ended?.hasSucceeded && time - ended.upMs * 1e6 >= from && time <= to,
-  )
-  const idle = all.find(({ node }) => !done.some((one) => one.node === node))
-  return (
-    idle &&
-    `the job ${idle.node} had not run successfully meanwhile; allow a "settle" time that is longer than its period`
-  )
+  const jobs = [...new Set(all.map(({ node }) => node))]
+  // An effect may pass through the jobs in any order. So there is a round for each, in which all must run.
+  let start = from
+  for (const _ of jobs) {
+    const done = all.filter(
+      ({ ended, time }) => ended?.hasSucceeded && time - ended.upMs * 1e6 >= start && time <= to,
+    )
+    const ends = jobs.map((job) => done.find(({ node }) => node === job)?.time)
+    const idle = jobs[ends.indexOf(undefined)]
+    const when = start === from ? 'meanwhile' : 'after the other jobs'
+    if (idle !== undefined)
+      return `the job ${idle} had not run successfully ${when}; allow a longer "settle" time`
+    start = Math.max(...(ends as number[]))
+  }
+  return undefined
 }
 
 const judgeQueries = (

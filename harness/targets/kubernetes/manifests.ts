@@ -37,7 +37,7 @@ export interface Manifests {
   readonly calls: readonly Dependency[]
   /** The parts that schism does not run, although an effect may depend on them. */
   readonly omitted: readonly string[]
-  /** The longest period among the CronJobs that a run can wait for, ms. */
+  /** How long an effect may take to pass through all CronJobs that a run can wait for, in any order; ms. */
   readonly jobPeriodMs: number | undefined
   /** Builds an error at the container from which a path in `sections` was translated. */
   errorAt(path: YamlPath, message: string): UsageError
@@ -92,9 +92,11 @@ const listOmitted = (
     )
   })
   const hooked = all.filter(({ container }) => container.lifecycle.postStart)
+  const once = all.filter(({ kind, pod }) => kind === 'init' && pod.workload.cron)
   return [
     ...scalers.map(({ kind, name }) => `${kind}/${name}`),
     ...hooked.map(({ name }) => `postStart of ${name}`),
+    ...once.map(({ name }) => `all but the first run of ${name}`),
   ]
 }
 
@@ -102,14 +104,16 @@ const listOmitted = (
 const MAX_AWAITED_PERIOD_MS = 120_000
 
 const findJobPeriodMs = (pods: readonly Pod[], remark: AddNotice): number | undefined => {
-  const periods = [...new Set(pods.map(({ workload }) => workload))].flatMap(({ name, cron }) => {
-    if (cron === undefined) return []
-    const periodMs = measurePeriodMs(cron.schedule)
-    if (periodMs <= MAX_AWAITED_PERIOD_MS) return [periodMs]
-    remark(`runs only at "${cron.schedule.cron}", which a short run may not reach`, name)
-    return []
-  })
-  return periods.length === 0 ? undefined : Math.max(...periods)
+  const periods = [...new Set(pods.map(({ workload }) => workload))].flatMap(
+    ({ name, cron, spec }) => {
+      if (cron === undefined) return []
+      const periodMs = measurePeriodMs(cron.schedule)
+      if (periodMs <= MAX_AWAITED_PERIOD_MS) return spec.containers.map(() => periodMs)
+      remark(`runs only at "${cron.schedule.cron}", which a short run may not reach`, name)
+      return []
+    },
+  )
+  return periods.length === 0 ? undefined : periods.length * Math.max(...periods)
 }
 
 const readPods = (
