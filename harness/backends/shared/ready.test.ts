@@ -23,7 +23,7 @@ test('backing off spares a slow system most checks, and notices its readiness at
   expect((await countChecks(0.9, true)).lateS).toBeLessThan(0.06)
 })
 
-interface Script extends Pick<StartingNode, 'restartPolicy' | 'isOneShot'> {
+interface Script extends Pick<StartingNode, 'restartPolicy' | 'maxRestarts' | 'isOneShot'> {
   /** The exit code of a process that starts at this time; undefined if it keeps running. */
   exitCodeAt(startS: number): number | undefined
   readonly isHelper?: true
@@ -70,6 +70,16 @@ test('a supervised node that always crashes ends the start after five restarts, 
     reason: 'api (exit code 3, after 5 restarts) ended',
     log: ['api: no database'],
   })
+})
+
+test('a node gets as many restarts as it declares', async () => {
+  const exitCodeAt = (startS: number) => (startS < 38 ? 1 : undefined)
+  const { restartsS, error } = await startScripted({
+    restartPolicy: 'on-failure',
+    maxRestarts: 10,
+    exitCodeAt,
+  })
+  expect([restartsS.length > 5, error]).toEqual([true, undefined])
 })
 
 test.each<[string, Partial<Script>]>([

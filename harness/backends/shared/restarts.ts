@@ -5,7 +5,7 @@
 import { type Clock, seconds } from '../../base/clock.ts'
 import type { NodeSpec, StartsAfter } from '../../plugin/container.ts'
 
-/** The pause before each restart. The sum gives a database half a minute to start. */
+/** The pause before each restart. The sum gives a database half a minute to start. They repeat if a node declares more restarts. */
 const PAUSES_S = [1, 2, 4, 8, 16]
 /** Several callers may wait at once, but the nodes are inspected only this often. */
 const INSPECTION_S = 0.5
@@ -44,10 +44,10 @@ export class Restarts {
 
   /** Whether a node that has exited with this code will be restarted. */
   willRestart(node: RestartableNode, exitCode: number): boolean {
-    const { name, restartPolicy, maxRestarts = Infinity } = node
+    const { name, restartPolicy, maxRestarts = PAUSES_S.length } = node
     if (restartPolicy === undefined || (restartPolicy === 'on-failure' && exitCode === 0))
       return false
-    return this.count(name) < Math.min(PAUSES_S.length, maxRestarts)
+    return this.count(name) < maxRestarts
   }
 
   count(name: string): number {
@@ -71,7 +71,8 @@ export class Restarts {
     const exitCode = await node.readExitCode()
     if (exitCode === undefined || !this.willRestart(node, exitCode)) return
     const now = this.clock.now()
-    if (!this.due.has(name)) this.due.set(name, now + seconds(PAUSES_S[this.count(name)]!))
+    if (!this.due.has(name))
+      this.due.set(name, now + seconds(PAUSES_S[this.count(name) % PAUSES_S.length]!))
     if (now < this.due.get(name)!) return
     await node.start()
     this.due.delete(name)
