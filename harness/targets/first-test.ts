@@ -82,7 +82,7 @@ export default defineTest({
   // These services end when their work is done, and the clients wait for that.
   jobs: ${formatList(jobs)},
   // A proxy answers with 502, 503 or 504 until the services behind it have started.
-  ready: async (app) => (await app.fetch('/')).status < 502,
+  ready: async (app) => (await app.fetch('/', { redirect: 'manual' })).status < 502,
 
   // 1. Create what the actions need, or log in. The actions get the result as app.setup.
   // setup: (app) => app.post('/accounts', { name: 'test', balance: 100 }),
