@@ -15,9 +15,9 @@ export class ValueMasker {
   /** The long texts so far. One that has occurred in the open stays so, or it would no longer equal itself. */
   private readonly seen = new Set<string>()
 
-  /** Returns the value itself if it has no secret. @param mayLearn false leaves its new secrets in the open */
-  mask<T>(value: T, mayLearn = true): T {
-    this.learn(value, mayLearn ? '' : undefined, 0)
+  /** Returns the value itself if it has no secret. */
+  mask<T>(value: T): T {
+    this.learn(value, '', 0)
     return mapStrings(value, this.maskText)
   }
 
@@ -38,16 +38,15 @@ export class ValueMasker {
     return masks.get(secret)!
   }
 
-  private learn(value: unknown, field: string | undefined, depth: number): void {
+  private learn(value: unknown, field: string, depth: number): void {
     if (depth > MAX_DEPTH) return
     if (Array.isArray(value)) for (const item of value) this.learn(item, field, depth + 1)
     else if (typeof value === 'object' && value !== null)
-      for (const [name, part] of Object.entries(value))
-        this.learn(part, field === undefined ? field : name, depth + 1)
+      for (const [name, part] of Object.entries(value)) this.learn(part, name, depth + 1)
     else if (typeof value === 'string' && value.length >= MIN_LENGTH && !this.seen.has(value)) {
       this.seen.add(value)
       const start = value.slice(0, MIN_LENGTH)
-      if (SECRET_NAME.test(field ?? ''))
+      if (SECRET_NAME.test(field))
         this.learned.set(start, [value, ...(this.learned.get(start) ?? [])])
     }
   }

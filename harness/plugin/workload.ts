@@ -87,8 +87,6 @@ export interface Workload<
   readonly client: T
   /** The operations (`f`) without side effects. If one is indeterminate, it completes as `fail`, not `info`. */
   readonly safe: readonly C['f'][]
-  /** The operations whose values a user's model or key function computes with. The history masks only their known secrets. */
-  readonly computedFrom?: readonly string[]
   readonly options: O
   /** The consistency models that the workload can check. Promising any other model is a usage error. Default: all models. */
   readonly promises?: PromiseLevels<L>

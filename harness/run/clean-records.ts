@@ -6,30 +6,24 @@ import { PCAP_FILE } from '../../results/report/message-lines.ts'
 import { mapStrings, sanitizeBytes, sanitizeText } from '../base/foreign-text.ts'
 import type { EventLog } from '../base/recorder.ts'
 import { ValueMasker } from '../base/value-masker.ts'
-import type { Workload } from '../plugin/workload.ts'
 
 /**
  * Masks secrets and strips terminal escapes in an event. The values of client operations keep their control characters,
  * because stripping them could turn a wrong answer into the right one.
  */
-const cleanEvent = (event: HistoryEvent, masker: ValueMasker, mayLearn: boolean): HistoryEvent => {
+const cleanEvent = (event: HistoryEvent, masker: ValueMasker): HistoryEvent => {
   const clean = (text: string): string => masker.maskText(sanitizeText(text))
   const value =
-    event.process === 'nemesis'
-      ? mapStrings(event.value, clean)
-      : masker.mask(event.value, mayLearn)
+    event.process === 'nemesis' ? mapStrings(event.value, clean) : masker.mask(event.value)
   const cleaned = value === event.value ? event : { ...event, value }
   return event.error === undefined ? cleaned : { ...cleaned, error: clean(event.error) }
 }
 
 /** Wraps an event log so that events are cleaned before they are stored. Checkers and reports then never see secrets. */
-export const withSanitizedEvents = (
-  log: EventLog,
-  { computedFrom = [] }: Pick<Workload, 'computedFrom'> = {},
-): EventLog => {
+export const withSanitizedEvents = (log: EventLog): EventLog => {
   const masker = new ValueMasker()
   return {
-    append: (event) => log.append(cleanEvent(event, masker, !computedFrom.includes(event.f))),
+    append: (event) => log.append(cleanEvent(event, masker)),
     flush: () => log.flush(),
     close: () => log.close(),
   }

@@ -115,7 +115,7 @@ const countOverlaps = (calls: readonly Operation[]): number => {
 
 /** @param isCompared whether the model says what a call must return. Without such a call, every order would fit. */
 export const createLinearizableActionsChecker = (
-  { name }: InvariantContext,
+  name: string,
   actions: readonly string[],
   model: Model,
   isCompared: (call: Operation) => boolean,

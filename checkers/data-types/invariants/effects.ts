@@ -23,18 +23,21 @@ import { judgeEachReplica } from './settling.ts'
 /** An action, and how to tell which of its calls stand for the same request. */
 export interface KeyedAction {
   readonly action: string
-  keyOf(input: unknown): unknown
+  /** @param operation the `index` of the call */
+  keyOf(input: unknown, operation: number): unknown
 }
 
 /** 7 and "7" are the same key, because URLs, headers and SQL drivers turn numbers into text. */
-const toKey = (value: unknown): string => (typeof value === 'string' ? value : formatValue(value))
+export const toKey = (value: unknown): string =>
+  typeof value === 'string' ? value : formatValue(value)
 
 const isAcknowledged = (call: Operation): boolean => toActionCall(call).outcome === 'ok'
 
 const groupByKey = (calls: readonly Operation[], { action, keyOf }: KeyedAction) => {
   const byKey = new Map<string, Operation[]>()
   for (const call of calls)
-    if (call.invoke.f === action) appendTo(byKey, toKey(keyOf(call.invoke.value)), call)
+    if (call.invoke.f === action)
+      appendTo(byKey, toKey(keyOf(call.invoke.value, call.invoke.index)), call)
   return byKey
 }
 

@@ -22,6 +22,8 @@ export interface CallContext extends Pick<App, 'signal' | 'setup' | 'client'> {
 
 /** A server or a proxy answers so if it has given up on a request that may still run. */
 const INDEFINITE_STATUS = [408, 499]
+/** An outage may cause these refusals too: a session or a route is gone, or a limit is reached. */
+const OUTAGE_STATUS = [401, 403, 404, 429]
 const MAX_QUOTE = 200
 
 const isSafe = (method: string): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method)
@@ -67,6 +69,8 @@ export class AppCall {
   pending = 0
   /** Whether a request has failed, or has got an error of the server. */
   mayHaveFailed = false
+  /** The last refusal that is the application's own answer, and no error of transport. */
+  objection: Refused | undefined
   private readonly methods = new WeakMap<Response, string>()
 
   constructor(private readonly context: CallContext) {
@@ -115,8 +119,10 @@ export class AppCall {
     const answer =
       `${request}: ${status} ${text.slice(0, MAX_QUOTE).replaceAll(/\s+/g, ' ')}`.trim()
     const isRefusal = status >= 400 && status < 500 && !INDEFINITE_STATUS.includes(status)
-    if (isRefusal && !redirected && this.isOnlyWrite(method)) throw new Refused(answer)
-    throw new Error(answer)
+    if (!isRefusal || redirected || !this.isOnlyWrite(method)) throw new Error(answer)
+    const refusal = new Refused(answer)
+    if (!OUTAGE_STATUS.includes(status)) this.objection = refusal
+    throw refusal
   }
 
   /** Also handles the request's error, which would end the process if the action forgot to wait for it. */

@@ -4,9 +4,9 @@ import { copyValue } from '../../../checkers/core/js-values.ts'
 import { UnexpectedAnswerError } from '../../../checkers/core/model.ts'
 import { quoteValue } from '../../../checkers/data-types/invariants/calls.ts'
 import type { CheckContext, Condition } from '../../../checkers/data-types/invariants/conditions.ts'
-import { findObservations } from '../../../checkers/shared/fault-events.ts'
 import { messageOf } from '../../base/errors.ts'
 import { describeErrorLocation } from '../../base/source-places.ts'
+import { findChecked } from './unmasked.ts'
 
 /**
  * Judges the answer to a query: it returns true or false, or throws. It must not be async and must not do I/O, because
@@ -57,15 +57,19 @@ export const toCondition =
 
 /** How many items of a list and fields of an object are changed. */
 const CHANGED_PARTS = 20
+/** The size of a list that exceeds a check's limit, as JSON. */
+const LONG_LIST_CHARACTERS = 2 ** 19
 
 /** Yields copies of a JSON value in which one part is different. */
 export function* listVariants(value: unknown): Generator<unknown> {
-  yield* [null, -1, 0, 1e9, '', 'other', true, false, [], [0, 0], {}]
+  yield* [null, -1, 0, 1e15, -1e15, '', 'other', true, false, [], [0, 0], {}]
   if (typeof value === 'number') yield* [value - 1, value + 1]
   if (Array.isArray(value)) {
     yield* [[...value, ...value], value.slice(1), value.toReversed()]
     for (const [at, item] of value.slice(0, 2).entries())
       for (const variant of listVariants(item)) yield value.with(at, variant)
+    const [item = 0] = value
+    yield Array(Math.ceil(LONG_LIST_CHARACTERS / JSON.stringify(item).length)).fill(item)
   } else if (typeof value === 'object' && value !== null)
     for (const [name, part] of Object.entries(value).slice(0, CHANGED_PARTS))
       for (const variant of listVariants(part)) yield { ...value, [name]: variant }
@@ -94,7 +98,7 @@ export const withCheck = (
 ): Checker =>
   Object.assign<Checker, Checker>(
     (history, limits) => {
-      const checked = findObservations(history, 'checked').find((one) => one.invariant === name)
+      const checked = findChecked(history, name)
       const [right, wrong] = [new Set(checked?.right), new Set(checked?.wrong)]
       const unmasked = new Map(checked?.unmasked)
       const silences: (readonly [unknown, CheckContext])[] = []
@@ -115,7 +119,7 @@ export const withCheck = (
         return { valid: 'unknown', code: 'shared-state', reason, stats }
       }
       if (checked?.cannotFail && verdict.valid === true) {
-        const reason = `"${name}": its query returned nothing, and threw for no wrong answer that schism tried; expected true or false`
+        const reason = `"${name}": its query returned nothing, and schism found no answer for which it throws; expected true or false`
         return { valid: 'unknown', code: 'check-cannot-fail', reason, stats }
       }
       const samples = [...silences.slice(0, 2), ...silences.slice(-2)]

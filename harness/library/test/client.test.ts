@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { afterAll, describe, expect, test, vi } from 'vitest'
-import { BrokenClient } from '../../base/errors.ts'
+import { BrokenClient, Refused } from '../../base/errors.ts'
 import type { Target } from '../../plugin/protocol.ts'
 import { outcomeOfError } from '../../run/outcomes.ts'
 import { type App, always, defineTest, type TestDefinition } from './index.ts'
@@ -184,6 +184,13 @@ describe('the error of a query', () => {
     expect(await ask(query)).toEqual({ [field]: expect.stringContaining(message) })
   })
 
+  test('leaves no verdict if the application has refused the query, unless an outage may cause that', async () => {
+    expect(await ask((app) => app.get('/409'))).toEqual({
+      $mistake: expect.stringContaining('409'),
+    })
+    await expect(ask((app) => app.get('/429'))).rejects.toBeInstanceOf(Refused)
+  })
+
   test.each<[string, (app: App) => unknown, Partial<TestDefinition>?]>([
     ['a reset', (app) => app.get('/reset').catch(fail)],
     ['a 503', (app) => app.get('/503').catch(fail)],
@@ -241,10 +248,17 @@ test('a query or a read that returns nothing has passed, unless it has returned 
   const answers = [undefined, true, undefined]
   const asking = await open(() => {}, { invariants: { holds: always(() => answers.shift()) } })
   const ask = () => asking.invoke({ f: 'holds', value: null }, new AbortController().signal)
-  expect([await ask(), await ask(), await ask()]).toEqual([true, true, null])
+  expect([await ask(), await ask(), await ask()]).toMatchObject([{ $answer: true }, true, null])
   const client = await open(() => {}, { actions: { read: { run: () => {}, readOnly: true } } })
   expect(await client.invoke({ f: 'read', value: 1 }, new AbortController().signal)).toBe(true)
 })
+
+const judgeQuery = async (query: (app: App) => unknown) => {
+  const invariant = always(query)
+  const client = await open(() => {}, { invariants: { holds: invariant } })
+  const answer = await client.invoke({ f: 'holds', value: null }, new AbortController().signal)
+  return (await run(invariant, () => ({ act: () => {}, query: () => answer }))).outcome
+}
 
 type Echo = { readonly method: string; readonly okk?: boolean }
 
@@ -254,12 +268,21 @@ test.each<[string, (echo: Echo) => unknown, string]>([
   ['reads a mistyped field', ({ okk }) => okk, 'unknown'],
   ['lacks its return', ({ method }) => void (method === 'GET'), 'unknown'],
 ])('a query that returns nothing and %s gives its verdict', async (_, judge, outcome) => {
-  const invariant = always(async (app) => judge(await app.get<Echo>('/200')))
-  const client = await open(() => {}, { invariants: { holds: invariant } })
-  const answer = await client.invoke({ f: 'holds', value: null }, new AbortController().signal)
-  expect((await run(invariant, () => ({ act: () => {}, query: () => answer }))).outcome).toBe(
-    outcome,
-  )
+  expect(await judgeQuery(async (app) => judge(await app.get<Echo>('/200')))).toBe(outcome)
+  const fetching = async (app: App) => {
+    const response = await app.fetch('/200')
+    assert(response.ok)
+    return judge((await response.json()) as Echo)
+  }
+  expect(await judgeQuery(fetching)).toBe(outcome)
+})
+
+test.each<[string, (app: App) => unknown, string]>([
+  ['asserts a status', async (app) => assert((await app.fetch('/200')).ok), 'valid'],
+  ['limits a list', async (app) => assert(!((await app.get<[]>('/id')).length > 5000)), 'valid'],
+  ['reads a mistyped field of a driver', (app) => Object(app.client).okk, 'unknown'],
+])('a query that returns nothing and %s gives its verdict', async (_, query, outcome) => {
+  expect(await judgeQuery(query)).toBe(outcome)
 })
 
 test('a 64-bit ID keeps its digits', async () => {

@@ -1,9 +1,19 @@
 /** Runs a test's actions and queries as the clients of a run. On virtual time, this code runs under the supervisor. */
 
 import { isPlainObject } from '../../../checkers/core/js-values.ts'
-import { FAILED_ASSERTION, QUERY_MISTAKE } from '../../../checkers/data-types/invariants/calls.ts'
+import {
+  FAILED_ASSERTION,
+  QUERY_MISTAKE,
+  quoteValue,
+} from '../../../checkers/data-types/invariants/calls.ts'
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import { BrokenClient, collectErrorMessages, DefiniteError, messageOf } from '../../base/errors.ts'
+import {
+  BrokenClient,
+  codedMessageOf,
+  collectErrorMessages,
+  DefiniteError,
+  messageOf,
+} from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
 import { describeErrorLocation, describeErrorOrigin } from '../../base/source-places.ts'
 import type { Client } from '../../plugin/client.ts'
@@ -30,12 +40,12 @@ export type CheckedAnswer = {
 /** A client returns this if a query has thrown an error that may be its own, or a driver's. `origin` is empty for a driver's. */
 export type DoubtfulError = { readonly $thrown: string; readonly origin: string }
 
-/** On virtual time, only the controller can tell from the stack whose error it is. @throws the error, if it has details of a driver */
+/** On virtual time, only the controller can tell from the stack whose error it is. @throws the error, if it is a driver's or wraps one */
 const describeDoubtfulError = (error: unknown): DoubtfulError => {
-  const isPlain =
-    error instanceof Error && error.cause === undefined && Object.keys(error).length === 0
-  if (!isPlain) throw error
-  return { $thrown: error.message, origin: describeErrorOrigin(error) }
+  if (!(error instanceof Error)) return { $thrown: quoteValue(error), origin: ' (no Error)' }
+  const origin = describeErrorOrigin(error)
+  if (origin === '' || error.cause !== undefined) throw error
+  return { $thrown: codedMessageOf(error), origin }
 }
 
 /** Converts a value to JSON, as the history stores it. @throws if it has a cycle */
@@ -202,6 +212,8 @@ class TestClients {
       try {
         return await (invariants[name]!.isOwnCheck ? judge(app) : work(app))
       } catch (error) {
+        if (invariants[name]!.isOwnCheck && call.objection && error === call.objection)
+          return { [QUERY_MISTAKE]: String(call.objection.value) }
         // `fetch` gives a cause if a connection breaks while the test reads a body.
         const isCut = error instanceof TypeError && error.cause !== undefined
         const mayBeTransport = call.mayHaveFailed || isCut || context.signal.aborted

@@ -156,9 +156,6 @@ export const defineTest = <Inputs, Setup = unknown, Client = unknown>(
     summary: 'the actions of a test file',
     client: ACTIONS,
     safe: [...Object.keys(actions).filter((f) => !writers.includes(f)), ...Object.keys(invariants)],
-    computedFrom: Object.values(invariants).flatMap((one) =>
-      one.computesWithValues ? one.actions : [],
-    ),
     promises: { invariants: ['invariants'] },
     options: { settle: { ...settleOption, default: settleMs || settleOption.default } },
     hasOwnSettleTime: settle !== undefined,

@@ -17,13 +17,14 @@ export const ping = (address, isQuiet) => new Promise((resolve, reject) => {
 
 const writeTest = (query: string) => `import { ping } from 'driver'
 import { always, defineTest } from 'schism/test'
+class Down extends Error { name = 'Down' }
 export default defineTest({
   compose: 'compose.yaml',
   actions: { ping: (app) => ping(app.address('api')) },
-  invariants: { 'it is up': always(async (app) => { ${query} }) },
+  invariants: { 'it is up': always(async (app) => { ${query}; return true }) },
 })`
 
-const OWN = "if (!(await ping(app.address('api'), true))) throw new Error('it is down')"
+const OWN = "if (!(await ping(app.address('api'), true))) throw new Down('it is down')"
 
 test.each([
   ['lockstep', "await ping(app.address('api'))", 0],
@@ -49,6 +50,6 @@ test.each([
   expect((await child).exitCode, printed()).toBe(code)
   if (code === 2)
     expect(printed().replaceAll(/\s+/g, ' ')).toContain(
-      'its query threw: it is down (at app.schism.js:6',
+      'its query threw: it is down (at app.schism.js:7',
     )
 })

@@ -23,6 +23,7 @@ import { UsageError } from '../../base/errors.ts'
 import { adaptModel, type Model, type ModelCall } from '../../judge/own-model.ts'
 import { type Check, toCondition, withCheck } from './checks.ts'
 import type { Invariant, Query } from './types.ts'
+import { computeKeys, computeVerdict, withKeys, withVerdict } from './unmasked.ts'
 
 /** Picks the key from the input of an action, such as `({ key }) => key`. */
 export type KeyOf<Input = never> = (input: Input) => unknown
@@ -171,14 +172,15 @@ export const exactlyOnce = <Setup, Client, Input = never>(
   return {
     query: effects,
     actions: [action],
-    computesWithValues: keyOf !== undefined,
+    computeUnmasked: (calls) => computeKeys(keyed, calls),
     settling: {
       holds: ({ completion }, calls) =>
         listMissingEffects(completion!.value, calls, keyed).length === 0,
       isDecided: ({ completion }, calls) => hasRepeatedEffect(completion!.value, calls, keyed),
       progress: (value, calls) => listMissingEffects(value, calls, keyed),
     },
-    createChecker: (context) => createExactlyOnceChecker(context, keyed),
+    createChecker: (context) =>
+      withKeys(context.name, keyed, (known) => createExactlyOnceChecker(context, known)),
   }
 }
 
@@ -197,9 +199,10 @@ export const idempotent = <Input = never>(action: string, keyOf?: KeyOf<Input>):
   const keyed = toKeyedAction('idempotent', action, keyOf)
   return {
     actions: [action],
-    computesWithValues: keyOf !== undefined,
+    computeUnmasked: (calls) => computeKeys(keyed, calls),
     needsRetries: true,
-    createChecker: (context) => createIdempotenceChecker(context, keyed),
+    createChecker: (context) =>
+      withKeys(context.name, keyed, (known) => createIdempotenceChecker(context, known)),
   }
 }
 
@@ -278,10 +281,11 @@ export const linearizable = <State, Call extends ModelCall>(
       return true
     }
   }
+  const create = (name: string) =>
+    createLinearizableActionsChecker(name, actions, adapted, isCompared)
   return {
     actions,
-    computesWithValues: true,
-    createChecker: (context) =>
-      createLinearizableActionsChecker(context, actions, adapted, isCompared),
+    computeUnmasked: (calls, name) => computeVerdict(create(name), calls),
+    createChecker: ({ name }) => withVerdict(name, create(name)),
   }
 }

@@ -102,13 +102,23 @@ export class Journal {
     const actions = this.actions.toSorted((a, b) => a.invoke.index - b.invoke.index)
     const all = [...actions, ...this.answers]
     const values = all.map(({ invoke, completion }) => [invoke.value, completion!.value])
-    const hasSecrets = new ValueMasker().mask(values) !== values
+    const masked = new ValueMasker().mask(values)
+    const hasSecrets = masked !== values
+    const withSecrets = new Set(
+      all.filter((_, at) => masked[at] !== values[at]).map(({ invoke }) => invoke.f),
+    )
     return Object.entries(this.test.invariants ?? {}).flatMap(([name, invariant]) => {
-      const {
-        condition,
-        actions: [source = name],
-      } = invariant
+      const { condition, computeUnmasked, actions: sources } = invariant
+      const checked = { kind: 'checked', invariant: name, right: [], wrong: [] } as const
+      if (computeUnmasked && sources.some((f) => withSecrets.has(f))) {
+        const calls = actions.filter(({ invoke }) => sources.includes(invoke.f))
+        const computed: Observation[] = []
+        // The checker meets the same error again, and reports it.
+        collectErrorMessages(() => computed.push({ ...checked, ...computeUnmasked(calls, name) }))
+        return computed
+      }
       if (condition === undefined) return []
+      const [source = name] = sources
       const answers = all.filter(({ invoke, outcome }) => invoke.f === source && outcome === 'ok')
       const list = (holds: boolean) =>
         [...this.verdicts].flatMap(([index, verdicts]) => (verdicts[name] === holds ? [index] : []))
@@ -118,9 +128,7 @@ export class Journal {
           unmasked.push([answer.invoke.index, judgeAnswer(condition, answer, actions) ?? null]),
         )
       const beside = { right: list(true), wrong: list(false) }
-      return [
-        { kind: 'checked' as const, invariant: name, ...beside, ...(hasSecrets && { unmasked }) },
-      ]
+      return [{ ...checked, ...beside, ...(hasSecrets && { unmasked }) }]
     })
   }
 }

@@ -6,6 +6,7 @@ import type {
   Condition,
   InvariantContext,
 } from '../../../checkers/data-types/invariants/conditions.ts'
+import type { TimedObservation } from '../../../checkers/shared/fault-events.ts'
 import type { Endpoint } from '../../plugin/members.ts'
 import type { Random } from '../../plugin/random.ts'
 
@@ -101,8 +102,11 @@ export interface Invariant<Setup = unknown, Client = unknown> {
   readonly condition?: Condition
   /** Set if the query gives the verdict itself: it passes if it returns true, or ends without a result, as a test does. */
   readonly isOwnCheck?: true
-  /** Whether the user's model or key function gets the values of those actions. */
-  readonly computesWithValues?: boolean
+  /** Applies the user's model or key function to the true calls of those actions. The history keeps the result if it masks them. */
+  computeUnmasked?(
+    calls: readonly Operation[],
+    name: string,
+  ): Pick<TimedObservation<'checked'>, 'keys' | 'verdict'>
   /** Set if clients must repeat some calls of those actions. */
   readonly needsRetries?: true
   /** Present if the query runs only at the end of a run, until the system has settled. */

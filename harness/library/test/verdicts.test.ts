@@ -12,6 +12,7 @@ import { runStore } from '../../../workloads/testing/whole-run.ts'
 import { Refused } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
 import { OutcomeTally } from '../../judge/conclusions.ts'
+import type { ModelCall } from '../../judge/own-model.ts'
 import { withSanitizedEvents } from '../../run/clean-records.ts'
 import {
   always,
@@ -19,6 +20,7 @@ import {
   eventually,
   exactlyOnce,
   type InputContext,
+  linearizable,
   type TestDefinition,
 } from './index.ts'
 import { catalog, failIfCalled, judge, NAME, run } from './testing/application.ts'
@@ -106,10 +108,7 @@ const play = async (fields: Partial<TestDefinition>, answer: Answer, hasFault = 
   const events: HistoryEvent[] = []
   const actions = { put: failIfCalled, like: failIfCalled }
   const workload = defineTest({ compose: 'compose.yaml', settle: 2, actions, ...fields })
-  const log = withSanitizedEvents(
-    { append: (event) => events.push(event), flush: act, close: act },
-    workload,
-  )
+  const log = withSanitizedEvents({ append: (event) => events.push(event), flush: act, close: act })
   const noop = { held: true, summary: '' }
   const fault = { ...catalog.faults.get('kill')!, needs: [], heal: async () => {} }
   const effects = {
@@ -244,6 +243,11 @@ test('an effect that never comes proves nothing unless the whole deployment, wit
   expect(judgeWith({ hasSucceeded: false, upMs: 10 })).toMatchObject(unknown)
   expect(judgeWith({ hasSucceeded: true, upMs: 60_000 })).toMatchObject(unknown)
   expect(judgeWith({ hasSucceeded: true, upMs: 10 }).valid).toBe(false)
+  const other = { ...events[last]!, value: { ...Object(events[last]!.value), node: 'export' } }
+  events.splice(last + 1, 0, other)
+  expect(judgeWith({ hasSucceeded: true, upMs: 10 })).toMatchObject({
+    reason: expect.stringContaining('after the other jobs'),
+  })
 })
 
 test('a check judges the true value of a secret, which the history masks', async () => {
@@ -265,7 +269,21 @@ test('a key function gets the true value of a field whose name sounds secret', a
   const fields = { actions: { put: { input, run: failIfCalled } }, invariants: { [NAME]: once } }
   const answer: Answer = (f) =>
     f === NAME ? [...effects] : effects.push(`marker-0123456789-${effects.length + 1}`)
-  expect((await play(fields, answer)).check().valid).toBe(true)
+  const { events, check } = await play(fields, answer)
+  expect(JSON.stringify(events)).not.toContain('MARKER')
+  expect(check().valid).toBe(true)
+})
+
+test.each([
+  ['marker', true],
+  ['***', false],
+])('a model that expects a token to begin with %s judges its true value', async (start, valid) => {
+  const step = (state: null, { result }: ModelCall) =>
+    Object(result).token?.startsWith(start) !== false && { state, result }
+  const invariants = { [NAME]: linearizable(['put'], { init: null, step }) }
+  const { events, check } = await play({ invariants }, () => ({ token: 'marker-0123456789abcdef' }))
+  expect(JSON.stringify(events)).not.toContain('marker')
+  expect(check().valid).toBe(valid)
 })
 
 test('a check that reads a variable of the actions has no verdict', async () => {
