@@ -3,7 +3,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatTable } from './markdown.ts'
 
-const TABLE = join(import.meta.dirname, '../harness/backends/lockstep/supervisor/differences.def')
+const TABLE = join(
+  import.meta.dirname,
+  '../harness/backends/lockstep/supervisor/tracee/differences.def',
+)
 
 const SECTIONS = {
   REFUSED: ['Refused', 'A later crash or failed start of the node is unknown.'],

@@ -21,7 +21,7 @@ const SUITES: readonly string[] = [
   ...GO_PACKAGES.split(' ').map((name) => `go:${name}`),
 ]
 
-/** The tests that cannot pass on virtual time, each with its row in `supervisor/differences.def`. */
+/** The tests that cannot pass on virtual time, each with its row in `supervisor/tracee/differences.def`. */
 export const VIRTUAL_TIME_EXCLUSIONS: Readonly<Record<string, string>> = {
   TestIPConnLocalName: 'protocols',
   TestIPConnRemoteName: 'protocols',

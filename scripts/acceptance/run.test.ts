@@ -161,7 +161,7 @@ test('the digest of the engine follows all code and dependencies, but no prose, 
     return path
   }
   const code = [
-    'harness/backends/lockstep/supervisor/scheduler.c',
+    'harness/backends/lockstep/supervisor/scheduler/scheduler.c',
     'harness/search/hunt/search.ts',
     'downloads.lock.json',
     'tsconfig.json',

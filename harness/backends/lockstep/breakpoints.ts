@@ -1,4 +1,4 @@
-/** Crashes a node, holds one of its threads or fails a call, at a chosen system call (`supervisor/breakpoints.c`). */
+/** Crashes a node, holds one of its threads or fails a call, at a chosen system call (`supervisor/faults/breakpoints.c`). */
 import type {
   Breakpoint,
   BreakpointAction,
@@ -10,7 +10,7 @@ import { formatKeptChanges, readSettledChanges } from './crash-states.ts'
 import type { LockstepDisks } from './disks.ts'
 import { findNodeIndex, type SupervisedNodes } from './nodes.ts'
 
-/** The numbers of `supervisor/faults.h`. */
+/** The numbers of `supervisor/faults/faults.h`. */
 const ACTIONS: Record<BreakpointAction, number> = { crash: 1, 'power-failure': 2, hold: 3, fail: 4 }
 const CALLS: Record<BreakpointCall, number> = { any: 0, write: 1, fsync: 2, send: 3, 'sync-end': 4 }
 

@@ -11,7 +11,7 @@ const subjects = [...caseSources]
   .map(([name]) => name)
 
 test('each call in the table of the supervisor has a case', () => {
-  const table = readFileSync(join(import.meta.dirname, 'supervisor/calls.c'), 'utf8')
+  const table = readFileSync(join(import.meta.dirname, 'supervisor/calls/calls.c'), 'utf8')
   const calls = [...table.matchAll(/^ +CALL\((\w+)/gm)].map(([, name]) => name)
   const cases = [...caseSources.values()].join('')
   expect(calls.length).toBeGreaterThan(70)

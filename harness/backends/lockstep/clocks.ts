@@ -1,4 +1,4 @@
-/** Clock faults under the supervisor. Each node has its own wall clock (`supervisor/skew.c`), which all its processes read. */
+/** Clock faults under the supervisor. Each node has its own wall clock (`supervisor/clocks/skew.c`), which all its processes read. */
 
 import { milliseconds } from '../../base/clock.ts'
 import { EnvironmentError } from '../../base/errors.ts'

@@ -1,4 +1,4 @@
-/** Reads what the supervisor says about the unsynced changes of a disk (`supervisor/crash-states.c`, `disk-events.c`). */
+/** Reads what the supervisor says about the unsynced changes of a disk (`supervisor/faults/crash-states.c`, `disk-events.c`). */
 import type { CrashState, DiskChange, SettledChange } from '../../plugin/capabilities/disks.ts'
 import type { UnsyncedChange } from '../../plugin/recording.ts'
 import type { SupervisedNodes } from './nodes.ts'

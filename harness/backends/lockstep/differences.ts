@@ -1,4 +1,4 @@
-/** Keeps the blame off a program that has met a difference between the supervisor and Linux (`supervisor/differences.def`). */
+/** Keeps the blame off a program that has met a difference between the supervisor and Linux (`supervisor/tracee/differences.def`). */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Observation } from '../../../checkers/shared/fault-events.ts'

@@ -1,4 +1,4 @@
-/** Disk faults under the supervisor, which sees each write, sync and rename in a node's data folder (`supervisor/disk.c`). */
+/** Disk faults under the supervisor, which sees each write, sync and rename in a node's data folder (`supervisor/faults/disk.c`). */
 import { getSystemErrorName } from 'node:util'
 import { EnvironmentError } from '../../base/errors.ts'
 import type { CrashState, DiskAnswer, Disks, PowerLoss } from '../../plugin/capabilities/disks.ts'

@@ -6,7 +6,7 @@ import type { RunControls } from '../controls.ts'
 import type { Capture } from './capture/capture.ts'
 import type { Supervisor } from './supervisor.ts'
 
-/** What a sync promises, in the order of `supervisor/faults.h`. */
+/** What a sync promises, in the order of `supervisor/faults/faults.h`. */
 export const DISK_RULES = ['ext4', 'posix'] as const
 export type DiskRules = (typeof DISK_RULES)[number]
 

@@ -1,4 +1,4 @@
-/** Pauses the threads of a node between two instructions (`supervisor/pauses.c`). */
+/** Pauses the threads of a node between two instructions (`supervisor/probes/pauses.c`). */
 import { milliseconds } from '../../base/clock.ts'
 import type { CodePlace, Preemption, ThreadPause } from '../../plugin/capabilities/preemption.ts'
 import type { Random } from '../../plugin/random.ts'

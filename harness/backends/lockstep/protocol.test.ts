@@ -22,7 +22,10 @@ const formatRows = (macro: string, table: Record<string, Fields | readonly Field
   )
 
 test('schism and the supervisor list the same messages, with the same fields in the same order', () => {
-  const rowsInC = readFileSync(join(import.meta.dirname, 'supervisor/protocol.def'), 'utf8')
+  const rowsInC = readFileSync(
+    join(import.meta.dirname, 'supervisor/protocol/protocol.def'),
+    'utf8',
+  )
     .replace(/\/\*.*?\*\//gs, '')
     .split(/\r?\n/)
     .filter((line) => line !== '')

@@ -1,6 +1,6 @@
 /**
- * The messages between schism and the supervisor. `supervisor/protocol.def` has the same table and explains each row, and
- * `supervisor/protocol.c` describes the encoding. Fields travel in the order in which they are listed. All times are in ns.
+ * The messages between schism and the supervisor. `supervisor/protocol/protocol.def` has the same table and explains each row, and
+ * `supervisor/protocol/protocol.h` describes the encoding. Fields travel in the order in which they are listed. All times are in ns.
  */
 
 interface FieldTypes {

@@ -17,7 +17,7 @@ export class Step {
   batch?: { readonly limit: number; readonly done: RunStepResult; readonly reply: Reply }
   /** What a use of files has read, once that is known. */
   read?: { readonly value: unknown }
-  /** The commands that lead a supervisor past the dead ends so far (`supervisor/spin.c`). */
+  /** The commands that lead a supervisor past the dead ends so far (`supervisor/probes/spin.c`). */
   deadEnds = ''
   /** Whether the cluster is set up here. Runs part from here on. */
   isReady = false

@@ -9,6 +9,9 @@ export type Reply = readonly Message[]
 
 const LAST_MESSAGES: ReadonlySet<Message['name']> = new Set(['done', 'dead_end', 'snapshots'])
 
+/** A failed assertion (`supervisor/base/base.h`), and a crash by SIGILL, SIGABRT, SIGBUS, SIGFPE or SIGSEGV. */
+const BUG_CODES = [124, 132, 134, 135, 136, 139]
+
 interface Exchange {
   readonly count: number
   readonly replies: Reply[]
@@ -37,7 +40,8 @@ export class SupervisorProcess {
     this.closed = new Promise((resolve) => {
       this.child.on('close', (code, signal) => {
         const why = this.errors.trim() || `it ended with ${signal ?? `exit code ${code}`}`
-        this.failure = new EnvironmentError(`the supervisor failed: ${why}`)
+        const Failure = BUG_CODES.includes(code!) ? Error : EnvironmentError
+        this.failure = new Failure(`the supervisor failed: ${why}`)
         this.open?.reject(this.failure)
         resolve()
       })
@@ -60,7 +64,7 @@ export class SupervisorProcess {
 
   /**
    * Sends requests, and returns a reply for each. After a dead end, the supervisor exits, and that reply is the last.
-   * @throws EnvironmentError if the supervisor ends
+   * @throws EnvironmentError if the supervisor ends, or Error if a bug of its own has ended it
    */
   exchange(requests: readonly Buffer[]): Promise<readonly Reply[]> {
     if (this.failure !== undefined) return Promise.reject(this.failure)

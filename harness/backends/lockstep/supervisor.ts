@@ -38,7 +38,7 @@ export interface SupervisorOptions {
   onDifference?(difference: KernelDifference): void
 }
 
-/** A known difference from Linux that a process tree ran into. `supervisor/differences.def` lists them all. */
+/** A known difference from Linux that a process tree ran into. `supervisor/tracee/differences.def` lists them all. */
 export interface KernelDifference {
   /** The owner of the process tree, or `clients`. */
   readonly node: string
@@ -100,7 +100,7 @@ export interface ProcessTree {
 
 type Handlers = { [E in Event]?: (fields: EventFields<E>, time: number) => void }
 
-/** As in `supervisor/skew.c`. */
+/** As in `supervisor/clocks/skew.c`. */
 export const FIXED_START_DATE = new Date('2030-01-01T00:00:00Z')
 
 const SPIN_LIMIT_MS = 10_000
@@ -109,7 +109,7 @@ export const NODE_MEMORY_GB = Math.min(8, Math.max(1, Math.round(totalmem() / 2 
 /** Where the supervisor mounts the root folder of the process trees. */
 export const SANDBOX = '/sys'
 
-/** The folder of the sandbox whose entries a jail can mount, as in `supervisor/jails.c`. */
+/** The folder of the sandbox whose entries a jail can mount, as in `supervisor/jails/jails.c`. */
 export const MOUNTS = '/schism/mounts'
 /** After an interrupt, a turn of the supervisor may take this long. */
 const PATIENCE_MS = 1000

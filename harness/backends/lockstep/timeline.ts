@@ -1,7 +1,7 @@
 /**
  * The way of one run through the tree of `journal.ts`. It gives remembered replies where it can, and otherwise brings a
  * supervisor to the run's place: from a snapshot, or from the start. The same repetition leads past a dead end
- * (`supervisor/spin.c`). Each repeated batch must end with the digest that it had before.
+ * (`supervisor/probes/spin.c`). Each repeated batch must end with the digest that it had before.
  */
 import { EnvironmentError, messageOf } from '../../base/errors.ts'
 import { Journal } from './journal.ts'

@@ -1,4 +1,4 @@
-/** Compares the system calls of two runs on virtual time. `supervisor/turn.c` writes the traces. */
+/** Compares the system calls of two runs on virtual time. `supervisor/scheduler/turn.c` writes the traces. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { TRACE_FILE } from '../../../results/store.ts'

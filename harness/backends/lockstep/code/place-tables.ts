@@ -1,5 +1,5 @@
 /**
- * Lists the places of a program that may get a probe (`supervisor/probes.c`), and names them. Decoding a large program takes
+ * Lists the places of a program that may get a probe (`supervisor/probes/probes.c`), and names them. Decoding a large program takes
  * seconds, so a process keeps its tables for later runs.
  */
 import { createHash } from 'node:crypto'
@@ -21,14 +21,14 @@ import { type InstructionFinder, X64InstructionFinder } from './instructions.ts'
 import { isInterpreterOrVm, isSystemProgram } from './programs.ts'
 import { listNativeFunctions } from './symbols.ts'
 
-/** The order of `Purpose` in `supervisor/state.h`. */
+/** The order of `Purpose` in `supervisor/base/state.h`. */
 const PURPOSES = ['pauses', 'coverage'] as const
 type Purpose = (typeof PURPOSES)[number]
 
-/** The sizes of the ID and the count, and of a `Place`, as in `supervisor/probes.h`. */
+/** The sizes of the ID and the count, and of a `Place`, as in `supervisor/probes/probes.h`. */
 const HEADER_SIZE = 16
 const PLACE_SIZE = 12
-/** `opcodeSize` is the size of `Opcode` in `supervisor/processors/`. */
+/** `opcodeSize` is the size of `Opcode` in `supervisor/base/`. */
 const PROCESSORS = {
   'x86-64': { Finder: X64InstructionFinder, opcodeSize: 1 },
   arm64: { Finder: Arm64InstructionFinder, opcodeSize: 4 },

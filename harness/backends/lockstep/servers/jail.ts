@@ -1,4 +1,4 @@
-/** Turns a node's specification into a jail of the supervisor (`supervisor/jails.c`), as an engine turns it into a container. */
+/** Turns a node's specification into a jail of the supervisor (`supervisor/jails/jails.c`), as an engine turns it into a container. */
 import {
   cpSync,
   existsSync,
@@ -55,7 +55,7 @@ export const NO_DATA_FOLDER = 'it has no data folder; give it a volume that no o
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
-/** The address of the jail with this index, as in `supervisor/network.h`. */
+/** The address of the jail with this index, as in `supervisor/network/network.h`. */
 export const addressOf = (index: number): string => `10.0.0.${index + 1}`
 
 /** The root folder of the jail with this index, as a path in the sandbox. */

@@ -1,4 +1,4 @@
-/** Partitions, delays, losses and resets on the links of the supervisor (`supervisor/links.c`). The evidence is read from there, too. */
+/** Partitions, delays, losses and resets on the links of the supervisor (`supervisor/network/links.c`). The evidence is read from there, too. */
 import { type Clock, milliseconds, sleep } from '../../../base/clock.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import type { Grudge, Network } from '../../../plugin/capabilities/network.ts'
@@ -14,7 +14,7 @@ import type { Supervisor } from '../supervisor.ts'
 import { addressOf } from './jail.ts'
 
 const DISTRIBUTIONS = ['uniform', 'normal', 'pareto']
-/** In the order of `supervisor/network.h`. */
+/** In the order of `supervisor/network/network.h`. */
 const PACKET_FAULTS: readonly Shaping['kind'][] = ['loss', 'duplicate', 'reorder']
 
 export class Links implements Network {

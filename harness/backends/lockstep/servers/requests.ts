@@ -1,11 +1,11 @@
-/** Records the requests between jails, and sets traps for them (`supervisor/traps.c`). */
+/** Records the requests between jails, and sets traps for them (`supervisor/network/traps.c`). */
 
 import { type Clock, milliseconds } from '../../../base/clock.ts'
 import { isPartOfSecret } from '../../../base/secrets.ts'
 import type { Requests, RequestTrap, SentRequest } from '../../../plugin/capabilities/requests.ts'
 import type { Lockstep } from '../environment.ts'
 
-/** In the order of `supervisor/network.h`. */
+/** In the order of `supervisor/network/network.h`. */
 const ACTIONS: readonly RequestTrap['action'][] = ['pass', 'lose', 'hold']
 
 /** Words go into plans and reports. A plan needs only the first ones of its request, so this drops all from the first secret on. */

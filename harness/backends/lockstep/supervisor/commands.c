@@ -1,130 +1,110 @@
-/*
- * Serves the commands and questions of protocol.def. Those for disks and breakpoints are in
- * faults.c.
- */
-#include "network.h"
+/* Reads the commands and questions of protocol.def. Each part serves its own. */
+#include "commands.h"
+#include "tracee/tracee.h"
 
-SERVE(run) {
-  long next_wake = run_until(in.limit);
-  report_unsynced();
-  char text[17];
-  snprintf(text, sizeof text, "%016lx", digest);
-  SEND(done, .next_wake = next_wake, .steps = steps, .digest = text);
-  if (trace) fflush(trace);
-  flush_events();
+#define MAX_FIELDS 8
+
+/* The command that is being read. */
+typedef struct {
+  FILE *input;
+  const char *name;
+  char *rest; /* of its line */
+  void *allocations[2 * MAX_FIELDS];
+  size_t allocation_count;
+} Reader;
+
+static void *allocate(Reader *reader, size_t size) {
+  ASSERT(reader->allocation_count < LENGTH(reader->allocations));
+  return reader->allocations[reader->allocation_count++] = resize(NULL, size);
 }
 
-SERVE(advance) { clock_page->now = in.time; }
-
-SERVE(reseed) { schedule_random = in.seed; }
-
-SERVE(bind) { bind_into_sandbox(in.source, in.target); }
-
-SERVE(start) {
-  report_boot(in.node);
-  start_tree(in.id, in.node, in.argv, in.env, in.folder);
+static long read_integer(Reader *reader) {
+  char *start = reader->rest;
+  errno = 0;
+  long value = strtol(start, &reader->rest, 10);
+  bool is_valid =
+      !errno && reader->rest != start && (*reader->rest == ' ' || *reader->rest == '\n');
+  if (!is_valid) fail("malformed command: %s", reader->name);
+  return value;
 }
 
-SERVE(input) {
-  if (in.tree && in.tree->input >= 0) append(&in.tree->backlog, in.bytes.data, in.bytes.size);
+static Node *read_node(Reader *reader) {
+  long index = read_integer(reader);
+  if (index < 0 || index >= MAX_NODES) fail("there is no node %ld", index);
+  return &nodes[index];
 }
 
-SERVE(close_input) {
-  if (!in.tree) return;
-  close(in.tree->input);
-  in.tree->input = -1;
-  in.tree->backlog.size = 0;
+static Tree *read_tree(Reader *reader) { return find_tree(read_integer(reader)); }
+
+/* A zero byte follows the result, so that it can serve as a string. */
+static Bytes read_bytes(Reader *reader) {
+  size_t size = read_integer(reader);
+  char *data = allocate(reader, size + 1);
+  if (fread(data, 1, size, reader->input) != size) fail("incomplete command: %s", reader->name);
+  data[size] = 0;
+  return (Bytes){data, size};
 }
 
-SERVE(signal) {
-  if (in.tree) signal_tree(in.tree, in.signal);
+static const char *read_string(Reader *reader) { return read_bytes(reader).data; }
+
+static char **read_strings(Reader *reader) {
+  Bytes bytes = read_bytes(reader);
+  char **strings = allocate(reader, (bytes.size + 1) * sizeof *strings);
+  size_t count = 0;
+  for (size_t at = 0; at < bytes.size; at += strlen(bytes.data + at) + 1)
+    strings[count++] = bytes.data + at;
+  strings[count] = NULL;
+  return strings;
 }
 
-SERVE(signal_process) { signal_process(in.pid, in.signal); }
+#define FIELD(Type, codec, name) in.name = read_##codec(reader);
+#define COMMAND(name, arguments)                                                                   \
+  static void execute_##name(__attribute__((unused)) Reader *reader) {                             \
+    struct name##_arguments in;                                                                    \
+    arguments serve_##name(in);                                                                    \
+  }
+#define QUESTION(name, arguments, results)                                                         \
+  static void execute_##name(Reader *reader) {                                                     \
+    struct name##_arguments in;                                                                    \
+    struct name##_answer out = {0};                                                                \
+    arguments answer_##name(in, &out);                                                             \
+    send_##name##_answer(out);                                                                     \
+  }
+#define EVENT(name, fields)
+#include "protocol/protocol.def"
+#undef COMMAND
+#undef QUESTION
 
-SERVE(pause) {
-  if (in.tree) in.tree->is_paused = in.is_paused;
+static const struct {
+  const char *name;
+  void (*execute)(Reader *reader);
+} commands[] = {
+#define COMMAND(name, arguments) {#name, execute_##name},
+#define QUESTION(name, arguments, results) {#name, execute_##name},
+#include "protocol/protocol.def"
+};
+
+static void execute(FILE *input, char *line) {
+  char *rest = line + strcspn(line, " \n");
+  if (*rest) *rest++ = 0;
+  size_t index = 0;
+  while (index < LENGTH(commands) && strcmp(commands[index].name, line)) index++;
+  errno = 0;
+  if (index == LENGTH(commands)) fail("unknown command: %s", line);
+  Reader reader = {.input = input, .name = line, .rest = rest};
+  commands[index].execute(&reader);
+  while (reader.allocation_count > 0) free(reader.allocations[--reader.allocation_count]);
 }
 
-ANSWER(list_processes) {
-  out->first_pid = in.tree ? in.tree->first_pid : 0;
-  out->is_paused = in.tree && in.tree->is_paused;
-  out->lines = list_processes(in.tree);
+static ssize_t read_input(void *unused, char *data, size_t size) {
+  (void)unused;
+  return TEMP_FAILURE_RETRY(read(0, data, size));
 }
 
-SERVE(release) { release_trees(); }
-
-SERVE(set_offset) { set_clock_offset(in.node, in.offset); }
-
-SERVE(set_drift) { set_clock_drift(in.node, in.rate); }
-
-SERVE(set_strobe) { set_clock_strobe(in.node, in.offset, in.period); }
-
-ANSWER(read_clock) { out->offset = measure_clock_offset(in.node); }
-
-SERVE(create_jail) {
-  create_jail(in.node,
-              (JailSettings){in.hostname, in.image, in.user, in.group, in.has_init, in.memory,
-                             in.has_open_input, in.has_terminal, in.is_read_only});
+/* Returns when the standard input closes. */
+void serve_commands(void) {
+  /* `stdin` would take the watchdog's tick for an error. */
+  FILE *input = fopencookie(NULL, "r", (cookie_io_functions_t){.read = read_input});
+  for (char line[256]; fgets(line, sizeof line, input);) execute(input, line);
+  fclose(input);
 }
-
-SERVE(join_network) { in.node->jail->network_node = in.owner; }
-
-SERVE(redirect_port) {
-  PortRedirect *redirect = resize(NULL, sizeof *redirect);
-  *redirect = (PortRedirect){in.node->jail->redirects, in.from, in.to};
-  in.node->jail->redirects = redirect;
-}
-
-SERVE(set_start_date) { wall_at_start = in.seconds * SECOND; }
-
-SERVE(mount) { mount_into_jail(in.node, in.source, in.target); }
-
-SERVE(write_file) { write_into_jail(in.node, in.path, in.mode, in.content); }
-
-SERVE(cut_link) {
-  Link *link = find_link(in.from, in.to);
-  link->is_cut = in.is_on;
-  link->dropped = 0;
-}
-
-SERVE(hold_link) {
-  Link *link = find_link(in.from, in.to);
-  if (link->is_held && !in.is_on) release_link(link);
-  link->is_held = in.is_on;
-  link->held = 0;
-}
-
-SERVE(delay_link) {
-  Link *link = find_link(in.from, in.to);
-  link->delay = in.delay;
-  link->jitter = in.jitter;
-  link->distribution = in.distribution;
-}
-
-SERVE(disturb_link) {
-  find_link(in.from, in.to)->faults[in.kind] = (PacketFault){in.rate, in.extent};
-}
-
-ANSWER(count_packets) {
-  const PacketFault *fault = &find_link(in.from, in.to)->faults[in.kind];
-  out->packets = fault->packets;
-  out->touched = fault->touched;
-}
-
-ANSWER(read_link) {
-  const Link *link = find_link(in.from, in.to);
-  out->is_cut = link->is_cut;
-  out->dropped = link->dropped;
-  out->held = link->held;
-}
-
-ANSWER(count_messages) {
-  const Link *link = find_link(in.from, in.to);
-  out->messages = link->messages;
-  out->unprompted = link->unprompted;
-}
-
-ANSWER(echo) { out->round_trip = measure_round_trip(in.from, in.to, &out->answers); }
-
-ANSWER(list_connections) { out->lines = list_connections(in.from, in.to, in.resets); }

@@ -1,8 +1,9 @@
 /*
- * Usage: supervisor SEED SPIN_LIMIT_MS [TRACE_FILE]. See supervisor.h for the idea, and
- * protocol.def for the protocol.
+ * Usage: supervisor SEED SPIN_LIMIT_MS [TRACE_FILE]. README.md explains the supervisor.
  */
-#include "supervisor.h"
+#include "commands.h"
+#include "jails/jails.h"
+#include "scheduler/scheduler.h"
 #include <stddef.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -75,13 +76,12 @@ int main(int argc, char **argv) {
     enter_namespaces(argv);
   }
   schedule_random = strtoull(argv[1], NULL, 10);
-  spin_limit = atol(argv[2]) * MILLISECOND;
-  if (argc > 3 && !(trace = fopen(argv[3], "we"))) fail("cannot write %s", argv[3]);
+  if (argc > 3) open_trace(argv[3]);
 
   raise_file_limit();
   signal(SIGPIPE, SIG_IGN);
   create_sandbox();
-  start_watchdog();
+  start_watchdog(atol(argv[2]) * MILLISECOND);
   serve_commands();
   /* The kernel would kill them anyway, but `time` counts only processes that were waited for. */
   end_all_trees();

@@ -3,7 +3,7 @@
  * clock, which all processes share.
  */
 #pragma once
-#include "../processor.h"
+#include "../base/registers.h"
 #include <time.h>
 
 #define SECOND 1000000000L

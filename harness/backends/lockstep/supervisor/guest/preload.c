@@ -3,7 +3,7 @@
  * uses the instructions RDSEED and RDRAND, which the supervisor cannot trap. This replacement asks
  * the kernel, where the supervisor answers.
  */
-#include "../processor.h"
+#include "../base/registers.h"
 
 unsigned random_device_value(void) __asm__("_ZNSt13random_device9_M_getvalEv");
 

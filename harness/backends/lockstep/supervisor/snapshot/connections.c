@@ -2,7 +2,7 @@
  * Builds saved sockets again. A real handshake makes each connection, and then each end sends what
  * the other one has not read yet.
  */
-#include "sockets.h"
+#include "snapshot/sockets.h"
 
 static void set_flag(int fd, int level, int name, int value) {
   setsockopt(fd, level, name, &value, sizeof value);

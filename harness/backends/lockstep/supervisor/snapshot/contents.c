@@ -2,7 +2,7 @@
  * Remembers which saved content each file had at the last save or restore. A file whose time of
  * change is still the same needs no copy: snapshots share its content, and a restore skips it.
  */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 
 typedef struct {
   dev_t device;

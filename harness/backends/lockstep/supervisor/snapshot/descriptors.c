@@ -1,5 +1,5 @@
 /* Describes the kernel's objects behind all descriptors of a run, and builds new ones like them. */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 #include <linux/kcmp.h>
 #include <linux/magic.h>
 #include <linux/major.h>
@@ -63,7 +63,7 @@ static bool save_terminal(Object *object) {
   if (!object->holder) return ioctl(object->fd, TIOCGPTN, &(int){0}) == 0;
   if (!is_terminal_of(object->jail, object->fd)) return false;
   object->kind = NAMED;
-  object->place = (Place){object->jail, TERMINAL};
+  object->place = (JailPath){object->jail, TERMINAL};
   object->terminal = allot(sizeof *object->terminal);
   return tcgetattr(object->fd, object->terminal) == 0;
 }
@@ -79,7 +79,7 @@ static void describe(Object *object, const char *info) {
   if (S_ISCHR(mode) && save_terminal(object)) return;
   if (!find_path(object->fd, name) || *name != '/') return describe_special(object, name, info);
   object->kind = NAMED;
-  object->place = (Place){object->jail, allot_text(name)};
+  object->place = (JailPath){object->jail, allot_text(name)};
   object->value = find_field(info, "pos:", 10);
   if (S_ISDIR(mode) && object->value != 0) refuse("%s is being listed", name);
   if (S_ISCHR(mode) && major(object->status.st_rdev) != MEM_MAJOR) refuse("%s is open", name);
@@ -132,7 +132,7 @@ void save_table(Table *table, const Process *process) {
   }
 }
 
-static bool leads_to(Place place, const struct stat *wanted) {
+static bool leads_to(JailPath place, const struct stat *wanted) {
   struct stat status;
   int fd = open_place(place, O_PATH | O_NOFOLLOW);
   bool is_same =
@@ -172,7 +172,7 @@ static void save_place(Object *object) {
     object->nameless = save_nameless_file(object->fd, &object->status, object->place);
   } else if (!leads_to(object->place, &object->status)) {
     /* A node's input is the sandbox's /dev/null (confine.c). */
-    if (!strcmp(path, SANDBOX "/dev/null") && leads_to((Place){NULL, path}, &object->status))
+    if (!strcmp(path, SANDBOX "/dev/null") && leads_to((JailPath){NULL, path}, &object->status))
       object->place.jail = NULL;
     else if (object->holder || !find_own_place(object)) refuse("%s is open, and has moved", path);
   } else if (is_in_proc(object->fd) && !is_harmless_in_proc(object)) refuse("%s is open", path);

@@ -2,7 +2,7 @@
  * What each epoll watches, and the order of its ready events. The kernel knows a watched descriptor
  * by its number, and a signalfd is ready only for its own process. So the holder makes all calls.
  */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 #include <linux/kcmp.h>
 #include <sys/epoll.h>
 

@@ -3,7 +3,8 @@
  * upper folder has can differ from the image. All changes go through the overlay, because it caches
  * the upper folder. No call here follows a link, so a node cannot lead the supervisor elsewhere.
  */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
+#include "faults/faults.h"
 #include <sys/xattr.h>
 
 #ifndef STATX_ATTR_MOUNT_ROOT
@@ -20,7 +21,7 @@ typedef struct {
   bool is_overlay;
 } Folder;
 
-int open_place(Place place, int flags) {
+int open_place(JailPath place, int flags) {
   if (place.jail && !place.jail->first) return -1;
   int root = open_proc(place.jail ? place.jail->first->pid : getpid(), "root", O_PATH);
   int fd = open_without_links(root, place.path, flags, (flags & O_TMPFILE) == O_TMPFILE ? 0600 : 0);

@@ -3,7 +3,7 @@
  * of the variables saves all its lists, and no other file needs code for that. Between two commands
  * the buffer of the input is empty, so it may be rewound, too.
  */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 
 #define HEAP ((char *)0x100000000000)
 #define GROWTH (4L << 20)

@@ -4,7 +4,7 @@
  * zeros. So the filter of such a process traps both, and the memory becomes anonymous first. The
  * scheduler never learns of these stops.
  */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 
 typedef struct {
   long start, end;

@@ -2,7 +2,7 @@
  * The memory of a process: its mappings, and the pages that differ from their file or from zero.
  * Most of those pages come back as private mappings of the store, which lazy.c hides.
  */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 #include <sys/shm.h>
 #include <sys/sysmacros.h>
 

@@ -1,5 +1,5 @@
 /* Saves a process, and fills a bare one from spawn.c with what was saved. */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 #include <linux/capability.h>
 #include <linux/kcmp.h>
 #include <linux/membarrier.h>

@@ -3,7 +3,7 @@
  * work through a list of calls, so a thousand calls cost one stop. The last one is `sched_yield`,
  * at which the filter stops the thread. From there, it can continue with any registers.
  */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 #include <stdarg.h>
 #include <sys/uio.h>
 

@@ -1,5 +1,5 @@
 /* Files without a name, shared memory, and the segments of System V. */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 #include <sys/shm.h>
 
 #define REMOVED " (deleted)"
@@ -12,7 +12,7 @@ static Nameless *add_nameless(Nameless file) {
   return snapshot->nameless = memcpy(allot(sizeof file), &file, sizeof file);
 }
 
-Nameless *save_nameless_file(int fd, const struct stat *status, Place place) {
+Nameless *save_nameless_file(int fd, const struct stat *status, JailPath place) {
   FOR_EACH(Nameless, file, snapshot->nameless)
     if (file->device == status->st_dev && file->inode == status->st_ino) return file;
   Nameless file = {NULL,  status->st_dev,     status->st_ino, status->st_mode,
@@ -72,7 +72,7 @@ static int create_removed_folder(void) {
 }
 
 /* A removed file stays in its folder, because the faults of a disk go by paths. */
-static int create_removed_file(Place place) {
+static int create_removed_file(JailPath place) {
   char *folder = allot_text(place.path), *slash = strrchr(folder, '/');
   bool is_memory =
       !strncmp(folder, "/memfd:", strlen("/memfd:")) || !strcmp(folder, "/dev/zero" REMOVED);
@@ -80,7 +80,7 @@ static int create_removed_file(Place place) {
   bool is_outside = !place.jail && strncmp(folder, SANDBOX "/", strlen(SANDBOX "/"));
   if (is_memory || is_outside || !slash) return -1;
   slash[1] = 0;
-  return open_place((Place){place.jail, folder}, O_RDWR | O_TMPFILE);
+  return open_place((JailPath){place.jail, folder}, O_RDWR | O_TMPFILE);
 }
 
 void restore_nameless(Nameless *file) {

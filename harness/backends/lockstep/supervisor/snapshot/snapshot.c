@@ -1,13 +1,17 @@
 /* The commands `snapshot`, `restore` and `forget`. snapshot.h has the idea. */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
+#include "faults/faults.h"
+#include "scheduler/scheduler.h"
 #include <stdarg.h>
 #include <sys/statvfs.h>
 
 LASTING Snapshot *snapshot;
 LASTING const char *obstacle;
 static LASTING Snapshot *snapshots;
-/* The processes of the last restore map its pages. `contents.c` refers to that of the last pass. */
-static LASTING const Snapshot *origin, *last_passed;
+/* The snapshot of the last restore. The running processes map its pages, so it must stay. */
+static LASTING const Snapshot *origin;
+/* The last one that was saved or restored. contents.c remembers its copies of the files. */
+static LASTING const Snapshot *last_passed;
 static LASTING LIST(Renewal) renewals;
 
 /* Keeps the first reason. */

@@ -12,8 +12,9 @@
  * happened. A restore that goes wrong ends the supervisor. schism then replays from the start.
  */
 #pragma once
-#include "../faults.h"
-#include "../network.h"
+#include "files/files.h"
+#include "jails/jails.h"
+#include "network/network.h"
 #include <dirent.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -100,7 +101,7 @@ unsigned long read_stat_field(const char *text, int number);
 typedef struct {
   const Jail *jail;
   const char *path;
-} Place;
+} JailPath;
 
 typedef struct SavedFile {
   char *name;
@@ -113,7 +114,7 @@ typedef struct SavedFile {
   LIST(struct SavedFile) files; /* by name */
 } SavedFile;
 
-int open_place(Place place, int flags);
+int open_place(JailPath place, int flags);
 void save_files(SavedFile *root);
 void restore_files(const SavedFile *root);
 const char *find_saved_path(const SavedFile *folder, const struct stat *status);
@@ -134,7 +135,7 @@ typedef struct Nameless {
   dev_t device;
   ino_t inode;
   mode_t mode;
-  Place place; /* with the name that the kernel shows */
+  JailPath place; /* with the name that the kernel shows */
   Region content;
   bool is_complete; /* otherwise the content has only the parts that processes have mapped */
   bool may_be_sealed;
@@ -148,7 +149,7 @@ typedef struct {
   Region content;
 } Segment;
 
-Nameless *save_nameless_file(int fd, const struct stat *status, Place place);
+Nameless *save_nameless_file(int fd, const struct stat *status, JailPath place);
 Nameless *save_nameless_memory(pid_t pid, Nameless wanted, long start, long end, long offset,
                                bool is_swapped);
 void restore_nameless(Nameless *file);
@@ -175,7 +176,7 @@ typedef struct {
 } Mapping;
 
 typedef struct {
-  Place place;
+  JailPath place;
   Nameless *nameless;
   bool is_writable;
 } MappedFile;
@@ -229,7 +230,7 @@ typedef struct Object {
   uint64_t value; /* a position, a capacity, a count, a mask or a process ID */
   long eventfd_id;
   bool is_semaphore;
-  Place place;
+  JailPath place;
   Nameless *nameless;
   Bytes unread;
   struct termios *terminal; /* the settings, if it is the terminal of its jail */
@@ -373,3 +374,7 @@ extern Snapshot *snapshot;
 extern const char *obstacle;
 void refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void note_renewal(const struct stat *old, const struct stat *new);
+
+/* For the hooks: lazy.c and contents.c */
+int pass_memory_calls(Thread *thread, int status);
+void doubt_mapped_content(const Thread *thread);

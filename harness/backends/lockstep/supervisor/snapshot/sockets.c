@@ -1,5 +1,5 @@
 /* Describes sockets. Both ends of every connection are in the run, and in the same network. */
-#include "sockets.h"
+#include "snapshot/sockets.h"
 #include <linux/sock_diag.h>
 #include <linux/rtnetlink.h>
 #include <linux/sockios.h>
@@ -165,7 +165,7 @@ static void save_unix(Object *object, short events) {
   if (socket->state == TCP_ESTABLISHED && has_name) refuse("a connection to a Unix socket is open");
   if (*path) {
     struct stat status;
-    object->place = (Place){object->jail, path};
+    object->place = (JailPath){object->jail, path};
     int file = *path == '/' ? open_socket_file(object, O_PATH | O_NOFOLLOW) : -1;
     if (fstat(file, &status) || !S_ISSOCK(status.st_mode)) refuse("the socket %s has moved", path);
     close(file);

@@ -1,6 +1,6 @@
 /* What sockets.c and connections.c share. */
 #pragma once
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 #include <netinet/tcp.h>
 #include <sys/un.h>
 

@@ -2,7 +2,9 @@
  * Creates the processes of a snapshot with their old IDs, parents, sessions and groups. Each one
  * runs its old executable, so that the kernel lays out its memory as before, and then unmaps it.
  */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
+#include "calls/calls.h"
+#include "scheduler/scheduler.h"
 
 #define LAST_ID "/proc/sys/kernel/ns_last_pid"
 

@@ -1,5 +1,5 @@
 /* Where snapshots keep their data: descriptions in pools, and pages and contents in the store. */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 #include <sys/sendfile.h>
 
 #define CHUNK_SIZE (1L << 20)

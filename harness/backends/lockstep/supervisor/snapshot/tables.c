@@ -1,5 +1,5 @@
 /* Gives a restored process its descriptors, with their numbers and their locks. */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 #include <sys/file.h>
 
 /* Linux takes at most 253 in one message. */

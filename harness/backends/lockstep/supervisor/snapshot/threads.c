@@ -1,5 +1,5 @@
 /* The registers of a thread, its signals, and what else the kernel keeps for each thread. */
-#include "snapshot.h"
+#include "snapshot/snapshot.h"
 #include <elf.h>
 #include <linux/kcmp.h>
 #include <stddef.h>

@@ -3,7 +3,7 @@
 
 #ifdef __x86_64__
 
-/* As in supervisor/processors/. */
+/* As in supervisor/base/. */
 #define VDSO_ADDRESS 0x7f0000000000L
 #define COUNTER_SIGNAL SIGSEGV
 #define CALL_INSTRUCTION "\x0f\x05"

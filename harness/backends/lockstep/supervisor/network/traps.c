@@ -1,0 +1,116 @@
+/*
+ * Tells requests from answers on the connections between jails, and acts on a chosen one.
+ *
+ * All that the opener of a connection sends is a request, and the next packet from the other side
+ * is its answer. If that side sends again after a pause, this is a request too, such as a
+ * notification or a message of a stream.
+ */
+#include "network/network.h"
+
+#define MAX_TRAPS 16
+/* A packet that follows an answer sooner than this is a further part of it. */
+#define MIN_PAUSE (2 * MILLISECOND)
+#define MAX_KIND (2 * sizeof(Words))
+
+typedef struct {
+  long id; /* 0 if the slot is free */
+  bool from[MAX_NODES], to[MAX_NODES];
+  char prefix[MAX_KIND];
+  long left; /* requests until the chosen one */
+  bool is_for_answer;
+  TrapAction action;
+  /* The chosen request, once it has come. */
+  const Node *sender, *receiver;
+  char kind[MAX_KIND];
+  long connection;
+} Trap;
+
+static Trap traps[MAX_TRAPS];
+static bool is_recording;
+static long requests, connections;
+
+SERVE(record_requests) { is_recording = true; }
+
+static Trap *find_trap(long id) {
+  for (Trap *trap = traps; trap < traps + MAX_TRAPS; trap++)
+    if (trap->id == id) return trap;
+  return NULL;
+}
+
+static void mark_nodes(bool marks[MAX_NODES], Bytes indexes) {
+  for (size_t i = 0; i < indexes.size; i++) marks[(uint8_t)indexes.data[i]] = true;
+}
+
+SERVE(set_trap) {
+  Trap *trap = find_trap(0);
+  if (!trap) fail("more than %d faults wait for a request", MAX_TRAPS);
+  *trap =
+      (Trap){.id = in.id, .left = in.nth, .is_for_answer = in.is_for_answer, .action = in.action};
+  snprintf(trap->prefix, sizeof trap->prefix, "%s", in.prefix);
+  mark_nodes(trap->from, in.from);
+  mark_nodes(trap->to, in.to);
+}
+
+SERVE(clear_trap) {
+  Trap *trap = find_trap(in.id);
+  if (trap) trap->id = 0;
+}
+
+bool is_trap_set(long id) { return id && find_trap(id); }
+
+/* schism may add to the fault, as by a kill, before any thread runs again. */
+static void spring(Trap *trap, Fate *fate) {
+  SEND(trapped, .id = trap->id, .from = trap->sender - nodes, .to = trap->receiver - nodes,
+       .words = trap->kind);
+  pause_after_turn();
+  trap->connection = 0;
+  fate->is_lost |= trap->action == LOSE_PACKET;
+  if (trap->action == HOLD_PACKET) fate->holder = trap->id;
+}
+
+static Fate note_answer(Dialogue *dialogue, const char *data, size_t size) {
+  Fate fate = {0};
+  if (is_recording) SEND(answer, .number = dialogue->open, .words = find_words(data, size).text);
+  dialogue->open = 0;
+  for (Trap *trap = traps; trap < traps + MAX_TRAPS; trap++)
+    if (trap->id && trap->connection == dialogue->number) spring(trap, &fate);
+  return fate;
+}
+
+static Fate note_request(Dialogue *dialogue, const Node *from, const Node *to, const char *kind) {
+  Fate fate = {0};
+  requests++;
+  if (is_recording)
+    SEND(request, .number = requests, .from = from - nodes, .to = to - nodes, .words = kind);
+  for (Trap *trap = traps; trap < traps + MAX_TRAPS; trap++) {
+    if (!trap->id || !trap->from[from - nodes] || !trap->to[to - nodes]) continue;
+    if (strncmp(kind, trap->prefix, strlen(trap->prefix)) || --trap->left != 0) continue;
+    trap->sender = from;
+    trap->receiver = to;
+    strcpy(trap->kind, kind);
+    if (trap->is_for_answer) trap->connection = dialogue->number;
+    else spring(trap, &fate);
+  }
+  return fate;
+}
+
+/* Decides what happens to data that a node has just sent. */
+Fate note_packet(Dialogue *dialogue, bool is_from_opener, const Node *from, const Node *to,
+                 const char *data, size_t size) {
+  dialogue->number = dialogue->number ?: ++connections;
+  if (!is_from_opener) {
+    bool follows_closely = dialogue->last_reply && now() - dialogue->last_reply < MIN_PAUSE;
+    dialogue->last_reply = now();
+    if (dialogue->open) return note_answer(dialogue, data, size);
+    if (follows_closely) return (Fate){0};
+  }
+  /* A short request such as COMMIT means something only together with the one before it. */
+  Words words = find_words(data, size), *previous = &dialogue->previous[is_from_opener];
+  char kind[MAX_KIND];
+  if (words.count > 1 || !previous->text[0]) strcpy(kind, words.text);
+  else snprintf(kind, sizeof kind, "%s after %s", words.text, previous->text);
+  if (words.count > 0 || previous->count == 0) *previous = words;
+  Fate fate = note_request(dialogue, from, to, kind);
+  if (is_from_opener) dialogue->open = requests;
+  return fate;
+}
