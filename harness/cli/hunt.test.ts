@@ -75,6 +75,14 @@ describe('a hunt', () => {
     expect(exitCode).toBe(2)
   })
 
+  test('counts a fault that its short form has named', async () => {
+    const asked = '--seeds 1..2 --time-limit 4 --rate 20 --faults kill:n1 --fault-interval 1'.split(
+      ' ',
+    )
+    const { exitCode, stdout } = await schism('hunt', 'raft', ...asked)
+    expect(exitCode, stdout).toBe(0)
+  })
+
   test('exits with 2 if an expected violation is missing, and with 0 if nothing is found', async () => {
     const short = ['hunt', 'raft', '--seeds', '1..1', '--time-limit', '2', '--jobs', '1', '--quiet']
     const quiet = await schism(...short)
