@@ -21,11 +21,13 @@ void draw_random_bytes(Tree *tree, char *bytes, size_t size) {
  */
 long write_random_bytes(Thread *thread, long address, size_t size) {
   if (size > MAX_RANDOM_BYTES) size = MAX_RANDOM_BYTES;
-  char *bytes = resize(NULL, size);
-  draw_random_bytes(thread->process->tree, bytes, size);
-  bool is_written = poke(thread, address, bytes, size);
-  free(bytes);
-  return is_written ? (long)size : -EFAULT;
+  for (size_t at = 0; at < size; at += PAGE) {
+    char bytes[PAGE];
+    size_t length = earlier(PAGE, size - at);
+    draw_random_bytes(thread->process->tree, bytes, length);
+    if (!poke(thread, (size_t)address + at, bytes, length)) return at > 0 ? (long)at : -EFAULT;
+  }
+  return size;
 }
 
 void handle_getrandom(Thread *thread) {

@@ -63,11 +63,13 @@ static bool is_plain(const Thread *thread) {
          message.msg_controllen == 0;
 }
 
+static bool is_stream(const Target *target) {
+  return read_option(target->copy, SOL_SOCKET, SO_TYPE) == SOCK_STREAM;
+}
+
 static bool waits_for_all(const Thread *thread, const Target *target) {
-  int type = 0;
-  if ((message_flags(thread) & (MSG_WAITALL | MSG_PEEK | MSG_OOB)) != MSG_WAITALL) return false;
-  getsockopt(target->copy, SOL_SOCKET, SO_TYPE, &type, &(socklen_t){sizeof type});
-  return type == SOCK_STREAM && is_plain(thread);
+  return (message_flags(thread) & (MSG_WAITALL | MSG_PEEK | MSG_OOB)) == MSG_WAITALL &&
+         is_stream(target) && is_plain(thread);
 }
 
 /*
@@ -90,6 +92,16 @@ static void read_in_parts(Thread *thread, const Target *target) {
   answer(thread, thread->written);
 }
 
+/* For the other calls with MSG_WAITALL, in which the kernel would sleep. */
+static void receive_available(Thread *thread, const Target *target) {
+  note_call(thread, DIFFERS(short_receive), 4);
+  int flags = fcntl(target->copy, F_GETFL);
+  fcntl(target->copy, F_SETFL, flags | O_NONBLOCK);
+  if (thread->registers.call == SYS_recvfrom || !receive_with_control(thread))
+    run_call(thread, thread->registers);
+  fcntl(target->copy, F_SETFL, flags);
+}
+
 static void read_from(Thread *thread, const Target *target) {
   if (is_random_device(&target->file)) return read_random_device(thread);
   if (S_ISREG(target->file.st_mode) && target->file.st_size == 0 &&
@@ -107,7 +119,9 @@ static void read_from(Thread *thread, const Target *target) {
     return;
   }
   long call = thread->registers.call;
-  if (call == SYS_recvmsg || call == SYS_recvmmsg) receive_with_control(thread);
+  if (blocks && message_flags(thread) & MSG_WAITALL && is_stream(target) && !has_signal(thread))
+    receive_available(thread, target);
+  else if (call == SYS_recvmsg || call == SYS_recvmmsg) receive_with_control(thread);
 }
 
 void handle_read(Thread *thread) {
@@ -165,9 +179,11 @@ static void write_output(Thread *thread, Output output) {
  */
 static void write_in_parts(Thread *thread, const Target *target, size_t total) {
   size_t offered = read_buffers(thread, thread->written, part, MAX_PART);
+  /* The kernel would first wait for room, and only then look at the buffer. */
+  if (offered == 0) return answer(thread, thread->written ? (long)thread->written : -EFAULT);
   int flags = fcntl(target->copy, F_GETFL);
   fcntl(target->copy, F_SETFL, flags | O_NONBLOCK);
-  ssize_t size = offered > 0 ? write(target->copy, part, offered) : 0;
+  ssize_t size = write(target->copy, part, offered);
   bool has_failed = size == 0 || (size < 0 && errno != EAGAIN);
   fcntl(target->copy, F_SETFL, flags);
   if (size > 0) thread->written += size;
@@ -199,7 +215,9 @@ static void write_to(Thread *thread, const Target *target) {
    * And a socket takes more bytes long after `poll` has stopped calling it writable.
    */
   bool is_writable = is_ready(target, POLLOUT);
-  if ((is_writable && is_plain(thread)) || has_signal(thread) || try_anyway(thread, target)) return;
+  /* An eventfd has no file type. Whether it takes a write depends on the value. */
+  bool is_certain = is_writable && is_plain(thread) && target->file.st_mode & S_IFMT;
+  if (is_certain || has_signal(thread) || try_anyway(thread, target)) return;
   if (!is_writable) wait_for_target(thread, target, POLLOUT);
   else retry_later(thread, find_socket_deadline(thread, target->copy, SO_SNDTIMEO));
 }

@@ -263,7 +263,8 @@ static void clear_expirations(const Timer *timer) {
 
 void handle_timerfd_time(Thread *thread) {
   int fd = argument(thread, 0);
-  Timer *timer = find_timer(thread->process, TIMERFD, find_eventfd_id(thread->process, fd));
+  long id = find_eventfd_id(thread->process, fd);
+  Timer *timer = id < 0 ? NULL : find_timer(thread->process, TIMERFD, id);
   if (!timer) return; /* The kernel reports the error. */
   bool sets = thread->registers.call == SYS_timerfd_settime;
   if (sets) {

@@ -256,6 +256,15 @@ static bool is_read_call(long call) {
          call == SYS_preadv2;
 }
 
+/* A write ends where its buffer is no longer mapped. The log need not cover much more than that. */
+static long measure_write(const Thread *thread) {
+  const size_t part = 16 * PAGE, wanted = measure_buffers(thread);
+  size_t size = part;
+  while (size < wanted && size < MAX_LENGTH && read_buffers(thread, size, &(char){0}, 1))
+    size += part;
+  return size < wanted ? size : wanted;
+}
+
 /* Returns whether the call on a data file may go on. */
 static bool admit_file_call(Thread *thread, Disk *disk, const Target *file) {
   long call = thread->registers.call;
@@ -268,7 +277,7 @@ static bool admit_file_call(Thread *thread, Disk *disk, const Target *file) {
            admit_resize(thread, disk, file, size, earlier(0, size - file->file.st_size));
   }
   int flags = call == SYS_pwritev2 ? argument(thread, 5) : 0;
-  Write write = describe_write(file->copy, find_position(thread), measure_buffers(thread), flags);
+  Write write = describe_write(file->copy, find_position(thread), measure_write(thread), flags);
   if (is_due_to_fail(disk->node, WRITE_CALL)) {
     fail_write(thread, disk, file, write);
     return false;

@@ -68,7 +68,7 @@ static void open_fifo(Thread *thread, int fifo, ino_t inode, int flags) {
 
 void handle_open(Thread *thread) {
   int flags = has_fifos ? read_open_flags(thread) : O_PATH;
-  if (flags & (O_PATH | O_DIRECTORY | O_EXCL)) return;
+  if (flags & (O_PATH | O_DIRECTORY) || (flags & O_CREAT && flags & O_EXCL)) return;
   NameArgument names[2];
   list_names(thread, names);
   /* The name may be gone by the time that the partner comes. */

@@ -49,7 +49,7 @@ bool bind_free_port(const Node *node, int socket, struct sockaddr_in6 address);
 void ensure_port(const Node *node, int socket);
 int borrow_connected_socket(const Node *node, int port, Endpoint peer);
 void choose_listener(const Node *node, int port, int source_port);
-void receive_with_control(Thread *thread);
+bool receive_with_control(Thread *thread);
 
 /* links.c */
 typedef enum { UNIFORM, NORMAL, PARETO } Distribution;

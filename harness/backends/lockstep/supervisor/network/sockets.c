@@ -251,17 +251,18 @@ static void edit_control_messages(const Thread *thread, long address) {
 
 /*
  * Runs a `recvmsg` or `recvmmsg` that will not wait for its first message, and corrects the times
- * and users in the control messages.
+ * and users in the control messages. Returns false, and runs nothing, if there is no room for any.
  */
-void receive_with_control(Thread *thread) {
+bool receive_with_control(Thread *thread) {
   bool is_batch = thread->registers.call == SYS_recvmmsg;
   struct msghdr message;
   if (!is_batch &&
       (!peek(thread, argument(thread, 1), &message, sizeof message) || !message.msg_controllen))
-    return;
+    return false;
   Registers registers = thread->registers;
   if (is_batch) set_argument(&registers, 3, argument(thread, 3) | MSG_WAITFORONE);
   long result = run_call(thread, registers), count = is_batch ? result : result >= 0;
   for (long i = 0; i < count; i++)
     edit_control_messages(thread, argument(thread, 1) + i * sizeof(struct mmsghdr));
+  return true;
 }

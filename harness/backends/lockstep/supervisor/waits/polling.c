@@ -69,7 +69,7 @@ static void wait_for_watched(Thread *thread, Timeout timeout, bool has_sets) {
                    timeout.fraction_unit);
 }
 
-/* Returns false if the descriptor is not open. The kernel then reports that at once. */
+/* Returns false if the descriptor is not open. `poll` then returns at once. */
 static bool watch_descriptor(Thread *thread, int fd, short events) {
   int copy = borrow(thread->process, fd);
   if (copy >= 0) watch(thread, copy, events);
@@ -103,7 +103,9 @@ void handle_select(Thread *thread) {
     long address = argument(thread, 1 + set);
     if (!address || !peek(thread, address, bits, (count + 7) / 8)) continue;
     for (int fd = 0; fd < count; fd++)
-      if (bits[fd / 8] >> fd % 8 & 1 && !watch_descriptor(thread, fd, events_of_set[set])) return;
+      if (bits[fd / 8] >> fd % 8 & 1 && !watch_descriptor(thread, fd, events_of_set[set]))
+        /* The kernel would overlook a number beyond its table of descriptors, and sleep. */
+        return answer(thread, -EBADF);
   }
   long fraction_unit = thread->registers.call == SYS_select ? MICROSECOND : 1;
   wait_for_watched(thread, (Timeout){4, fraction_unit}, true);

@@ -21,7 +21,7 @@ static bool is_target(const Thread *sender, const Process *process) {
     return thread && thread->process == process;
   }
   if (target == 0) return getpgid(process->pid) == getpgid(sender->tid);
-  if (target < -1) return read_inner_id(node, process->pid, "NSpgid:") == -target;
+  if (target < -1) return read_inner_id(node, process->pid, "NSpgid:") == -(long)target;
   return process != sender->process && node == sender->process->tree->node &&
          !is_process_1(process);
 }

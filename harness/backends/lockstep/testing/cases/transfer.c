@@ -1,5 +1,6 @@
 /* Reading and writing on pipes and sockets. */
 #include "cases.h"
+#include <sys/stat.h>
 #include <sys/un.h>
 
 #define LARGE (3 << 20)
@@ -136,4 +137,35 @@ CASE(a_signal_cuts_msg_waitall_short) {
   EQUAL(with_errno(recv(ends[0], text, 3, MSG_WAITALL)), -EINTR);
   write(ends[1], "a", 1);
   EQUAL(recv(ends[0], text, 3, MSG_WAITALL), 1);
+}
+
+/* The test of hostile arguments has found that the kernel slept in these. */
+
+VIRTUAL_CASE(a_write_from_no_memory_to_a_full_pipe_fails) {
+  pipe(ends);
+  EQUAL(write(ends[1], sent, 65536), 65536);
+  EQUAL(SYS(write, ends[1], NULL, 65536L), -EFAULT);
+}
+
+VIRTUAL_CASE(a_peek_for_all_bytes_returns_those_that_are_there) {
+  connect_ends();
+  write(ends[1], "ab", 2);
+  EQUAL(SYS(recvfrom, ends[0], text, 8L, MSG_PEEK | MSG_WAITALL, NULL, NULL), 2);
+}
+
+VIRTUAL_CASE(select_refuses_a_descriptor_that_is_not_open) {
+  fd_set set = {0};
+  FD_SET(1000, &set);
+  EQUAL(SYS(pselect6, 1001, &set, NULL, NULL, NULL, NULL), -EBADF);
+}
+
+CASE(a_write_that_would_overflow_an_eventfd_waits_for_a_read) {
+  int fd = SYS(eventfd2, 1, 0);
+  TAKES(BRIEF, LATER(read(fd, text, 8)); EQUAL(SYS(write, fd, &(long){-2}, 8L), 8));
+}
+
+CASE(opening_a_fifo_waits_although_it_has_the_flag_for_a_new_file) {
+  mkfifo("exclusive", 0600);
+  TAKES(BRIEF, LATER(open("exclusive", O_WRONLY)); CHECK(open("exclusive", O_RDONLY | O_EXCL) > 0));
+  unlink("exclusive");
 }
