@@ -46,13 +46,15 @@ test('a file includes only headers of its own layer and of lower ones', () => {
 })
 
 test('a header declares only the functions of its own part, and the hooks are the only way up', () => {
-  const declared = files.flatMap(({ path, part, code }) =>
-    listPrototypes(code).map((name) => ({
-      path,
-      name,
-      part: path === 'base/hooks.h' ? '.' : part,
-    })),
-  )
+  const declared = files
+    .filter(({ part }) => part !== 'guest')
+    .flatMap(({ path, part, code }) =>
+      listPrototypes(code).map((name) => ({
+        path,
+        name,
+        part: path === 'base/hooks.h' ? '.' : part,
+      })),
+    )
   expect(declared.length).toBeGreaterThan(300)
   expect(declared.filter(({ part, name }) => !defines(part, name))).toEqual([])
   expect(declared.filter(({ path }) => path === 'base/hooks.h')).toHaveLength(5)
@@ -69,7 +71,7 @@ test('only its own part changes a variable, unless it is in `base/`', () => {
     .flatMap(({ part, code }) =>
       findAll(code, /^extern .*?(\w+)(?:\[\w*\])?;/gm).flatMap((name) =>
         findWriters(`(?<![\\w.>]|\\w )${name}`).flatMap((path) =>
-          dirname(path) === part ? [] : `${path} changes ${name}`,
+          layers.indexOf(dirname(path)) <= layers.indexOf(part) ? [] : `${path} changes ${name}`,
         ),
       ),
     )

@@ -4,7 +4,7 @@ set -eu
 output=$(cd "$1" && pwd)
 shift
 cd "$(dirname "$0")"
-compile="${CC:-cc} -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers"
+compile="${CC:-cc} -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -Werror=implicit-function-declaration"
 case $(${CC:-cc} -dumpmachine) in
   aarch64*) processor=processor/arm64 ;;
   *) processor=processor/x86-64 ;;
@@ -13,9 +13,11 @@ library="$compile -O2 -fPIC -shared -nostdlib -fno-stack-protector -Wl,--build-i
 
 $library -o "$output/vdso.so" guest/vdso.c $processor.ld -Wl,-T,guest/vdso.ld,--hash-style=both,-soname=linux-vdso.so.1
 $library -o "$output/preload.so" guest/preload.c
+# The supervisor reads the memory of programs that it does not trust.
+hardened="$compile -O1 -iquote . -fPIE -fstack-protector-strong -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2"
 # Compiling the shared header only once saves a fifth of the time.
 echo '#include "base/base.h"' >"$output/shared.h"
-$compile -O1 -iquote . "$@" -x c-header "$output/shared.h" -o "$output/shared.h.gch"
-$compile -O1 -pipe -iquote . -include "$output/shared.h" "$@" -o "$output/supervisor" \
+$hardened "$@" -c -x c-header "$output/shared.h" -o "$output/shared.h.gch"
+$hardened -pipe -pie -Wl,-z,relro,-z,now -include "$output/shared.h" "$@" -o "$output/supervisor" \
   ./*.c $(ls ./*/*.c | grep -v -e /guest/ -e /processor/) processor/memory.c $processor*.c
 rm "$output/shared.h" "$output/shared.h.gch"

@@ -1,10 +1,14 @@
 /** Runs that share a beginning and then part, for tests of snapshots. */
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { milliseconds } from '../../../base/clock.ts'
+import { ensureSupervisor } from '../build.ts'
 import { Journal } from '../journal.ts'
 import type { Supervisor } from '../supervisor.ts'
 import { ensureCases } from './cases.ts'
-import { runSupervised, type SupervisedOptions } from './supervised.ts'
+import { runSupervised, SANITIZERS, type SupervisedOptions } from './supervised.ts'
 
 const CHECKPOINT_NS = milliseconds(100)
 
@@ -19,9 +23,21 @@ export interface BranchOptions extends SupervisedOptions {
   onCheckpoint?(supervisor: Supervisor): unknown
 }
 
+let sanitized: Promise<string> | undefined
+
+/** Returns a script that starts a supervisor with sanitizers, and lets it take snapshots. */
+const writeStartScript = async (): Promise<string> => {
+  const path = join(mkdtempSync(join(tmpdir(), 'schism-sanitized-')), 'start')
+  const script = `#!/bin/sh\nSCHISM_SNAPSHOTS=1 exec '${await ensureSupervisor(SANITIZERS)}' "$@"\n`
+  writeFileSync(path, script, { mode: 0o755 })
+  return path
+}
+
 /** Runs a command that gets a line of input at the checkpoint. Runs with different lines part there. */
-export const runBranch = async (argv: readonly string[], line: string, options: BranchOptions) =>
-  runSupervised(argv, {
+export const runBranch = async (argv: readonly string[], line: string, options: BranchOptions) => {
+  sanitized ??= writeStartScript()
+  return runSupervised(argv, {
+    executable: await sanitized,
     mounts: [[await ensureCases(), '/cases']],
     onStart: (tree, supervisor, clock) =>
       clock.after(options.checkpointNs ?? CHECKPOINT_NS, () => {
@@ -34,6 +50,7 @@ export const runBranch = async (argv: readonly string[], line: string, options: 
       }),
     ...options,
   })
+}
 
 const runFourBranches = async (argv: readonly string[], options: BranchOptions) => {
   const journal = openJournal()

@@ -23,7 +23,11 @@ export const listSanitizers = (processor: string): readonly string[] => [
   '-g1',
   // Optimizing the instrumented code would take longer than all tests that run it.
   '-O0',
-  processor === 'arm64' ? '-fsanitize=undefined' : '-fsanitize=address,undefined',
+  '-U_FORTIFY_SOURCE',
+  // `supervisor/snapshot/heap.c` needs the wrappers.
+  ...(processor === 'arm64'
+    ? ['-fsanitize=undefined']
+    : ['-fsanitize=address,undefined', '-Wl,--wrap=realloc,--wrap=free']),
   '-fno-sanitize-recover=all',
 ]
 

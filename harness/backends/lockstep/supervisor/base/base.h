@@ -78,6 +78,7 @@
 _Noreturn void fail_assertion(const char *condition, const char *file, int line);
 _Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void *resize(void *memory, size_t size);
+char *copy_text(const char *text);
 void append(Bytes *bytes, const void *data, size_t size);
 uint64_t next_random(uint64_t *state);
 uint64_t hash(uint64_t state, const void *data, size_t size);

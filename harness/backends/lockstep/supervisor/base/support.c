@@ -30,6 +30,9 @@ void *resize(void *memory, size_t size) {
   return resized;
 }
 
+/* Like `strdup`. All memory that outlasts a call comes from `resize`, as snapshot/heap.c needs. */
+char *copy_text(const char *text) { return strcpy(resize(NULL, strlen(text) + 1), text); }
+
 void append(Bytes *bytes, const void *data, size_t size) {
   bytes->data = resize(bytes->data, bytes->size + size);
   memcpy(bytes->data + bytes->size, data, size);

@@ -64,7 +64,7 @@ static bool count_call(const Thread *thread, int fd) {
   Breakpoint *own = find_breakpoint(caller);
   if (++own->count != own->nth) return false;
   char path[PATH_MAX];
-  own->file = strdup(fd < 0 ? "" : name_on_disk(find_disk(caller), fd, path));
+  own->file = copy_text(fd < 0 ? "" : name_on_disk(find_disk(caller), fd, path));
   for (const Node *node = nodes; node < nodes + MAX_NODES; node++) {
     Breakpoint *breakpoint = find_breakpoint(node);
     if (breakpoint->action == NO_ACTION || breakpoint->caller != caller) continue;

@@ -34,7 +34,7 @@ void handle_with_faults(Thread *thread, Handler *handle) {
 
 SERVE(add_disk) {
   Disk *disk = find_disk(in.node);
-  disk->folder = strdup(in.folder);
+  disk->folder = copy_text(in.folder);
   disk->log.rules = in.rules;
 }
 
@@ -105,7 +105,7 @@ SERVE(set_breakpoint) {
                              .call = in.call,
                              .caller = in.caller,
                              .nth = in.nth,
-                             .keeps = strdup(in.keeps),
+                             .keeps = copy_text(in.keeps),
                              .seed = in.seed};
   wake_held_threads(in.node);
 }

@@ -267,7 +267,7 @@ static long find_last_change(const Unsynced *log, const Entry *entry) {
 void record_naming(Unsynced *log, Entry first, Entry second) {
   Change change = {.kind = NAMING, .entries = {first, second}};
   for (Entry *entry = change.entries; entry < change.entries + 2 && entry->folder; entry++) {
-    entry->name = strdup(entry->name);
+    entry->name = copy_text(entry->name);
     entry->previous = find_last_change(log, entry);
   }
   add_change(log, change);

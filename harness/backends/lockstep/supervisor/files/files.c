@@ -6,13 +6,12 @@
  * write. Inodes are numbered in the order of first sight.
  */
 #include "files/files.h"
-#include <search.h>
 #include <sys/sysmacros.h>
 
 #define MIN_SYNC_TIME (200 * MICROSECOND)
 #define MAX_SYNC_TIME MILLISECOND
 
-typedef struct {
+typedef struct File {
   dev_t device;
   ino_t inode;
   ino_t shown_inode;
@@ -21,13 +20,8 @@ typedef struct {
   uid_t user;               /* as a program has set them (users.c) */
   gid_t group;
   bool has_access_time, has_owner;
+  struct File *next; /* in its bucket */
 } File;
-
-static int compare_files(const void *first, const void *second) {
-  const File *a = first, *b = second;
-  if (a->device != b->device) return a->device < b->device ? -1 : 1;
-  return a->inode == b->inode ? 0 : a->inode < b->inode ? -1 : 1;
-}
 
 static ino_t next_inode = 2;
 
@@ -47,24 +41,28 @@ static dev_t identify_device(dev_t device) {
   return device;
 }
 
-static void *tree;
+/* A hash table. The nodes of `tsearch` would not come from `resize`. */
+static File *buckets[1 << 14];
+
+static File **locate_file(dev_t device, ino_t inode) {
+  File **link = &buckets[inode % LENGTH(buckets)];
+  while (*link && ((*link)->device != device || (*link)->inode != inode)) link = &(*link)->next;
+  return link;
+}
 
 static File *find_file(dev_t device, ino_t inode) {
   finish_creation();
-  File key = {.device = identify_device(device), .inode = inode};
-  File **found = tfind(&key, &tree, compare_files);
-  if (found) return *found;
-  key.shown_inode = next_inode++;
-  File *file = memcpy(resize(NULL, sizeof key), &key, sizeof key);
-  tsearch(file, &tree, compare_files);
-  return file;
+  File **link = locate_file(identify_device(device), inode);
+  if (*link) return *link;
+  *link = resize(NULL, sizeof **link);
+  **link = (File){identify_device(device), inode, next_inode++};
+  return *link;
 }
 
-/* Returns the entry of a file, which is then no longer in the tree, or NULL. */
+/* Returns the entry of a file, which is then no longer in the table, or NULL. */
 static File *take_file(dev_t device, ino_t inode) {
-  File key = {.device = identify_device(device), .inode = inode};
-  File **found = tfind(&key, &tree, compare_files), *file = found ? *found : NULL;
-  if (file) tdelete(&key, &tree, compare_files);
+  File **link = locate_file(identify_device(device), inode), *file = *link;
+  if (file) *link = file->next;
   return file;
 }
 
@@ -78,7 +76,8 @@ void renew_files(const Renewal *renewals, size_t count) {
     if (!files[i]) continue;
     files[i]->device = identify_device(renewals[i].new_device);
     files[i]->inode = renewals[i].new_inode;
-    tsearch(files[i], &tree, compare_files);
+    files[i]->next = NULL;
+    *locate_file(files[i]->device, files[i]->inode) = files[i];
   }
   free(files);
 }
@@ -101,7 +100,11 @@ void note_file_write(const struct stat *file) {
 void note_new_file(const struct stat *file, long wall_time) {
   ino_t number = next_inode;
   File *known = find_file(file->st_dev, file->st_ino);
-  *known = (File){known->device, known->inode, number, {wall_time / SECOND, wall_time % SECOND}};
+  *known = (File){known->device,
+                  known->inode,
+                  number,
+                  {wall_time / SECOND, wall_time % SECOND},
+                  .next = known->next};
   next_inode = number + 1;
 }
 

@@ -46,7 +46,8 @@ static void mount_proc(const Jail *jail) {
 static void create_namespaces(const Jail *jail) {
   const char *hostname = jail->settings.hostname;
   if (setns(jail->network_node->jail->network, CLONE_NEWNET) ||
-      unshare(CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS) || sethostname(hostname, strlen(hostname)))
+      unshare(CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS) ||
+      sethostname(hostname, strnlen(hostname, HOST_NAME_MAX)))
     fail("cannot create the namespaces of a node");
   mount_proc(jail);
   /* The image decides what is at /proc, so the maps of the user namespace go through this one. */

@@ -114,8 +114,8 @@ static void create_jail(Node *node, JailSettings settings) {
   *jail = (Jail){settings, SANDBOX};
   jail->network_node = node;
   mount_count++;
-  jail->settings.hostname = strndup(settings.hostname, HOST_NAME_MAX);
-  jail->settings.image = strdup(settings.image);
+  jail->settings.hostname = copy_text(settings.hostname);
+  jail->settings.image = copy_text(settings.image);
   if (*settings.image) mount_root(node, settings.image);
   create_network(node);
 }

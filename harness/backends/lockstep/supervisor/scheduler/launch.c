@@ -97,11 +97,7 @@ void set_trace_options(pid_t pid) {
 
 static void start_tree(int id, Node *node, char *const argv[], char *const env[],
                        const char *folder) {
-  Tree *tree = resize(NULL, sizeof *tree);
-  *tree = (Tree){.next = trees, .id = id, .node = node, .status = -1};
-  tree->random = next_random(&schedule_random);
-  trees = tree;
-
+  Tree *tree = add_tree(id, node);
   int standard[3];
   create_pipes(tree, standard);
   tree->first_pid = fork_into(node);
@@ -162,11 +158,9 @@ static void report_failed_start(Tree *tree) {
 /* Removes the process trees whose first process has ended. Returns whether there were any. */
 bool report_ended_trees(void) {
   bool found = false;
-  for (Tree **link = &trees, *tree; (tree = *link);) {
-    if (tree->status < 0) {
-      link = &tree->next;
-      continue;
-    }
+  for (Tree *tree = trees, *next; tree; tree = next) {
+    next = tree->next;
+    if (tree->status < 0) continue;
     signal_tree(tree, SIGKILL);
     forget_dead_threads();
     int code = WIFSIGNALED(tree->status) ? -WTERMSIG(tree->status) : WEXITSTATUS(tree->status);
@@ -175,9 +169,7 @@ bool report_ended_trees(void) {
     close(tree->input);
     close(tree->outputs[0]);
     close(tree->outputs[1]);
-    *link = tree->next;
-    free(tree->backlog.data);
-    free(tree);
+    remove_tree(tree);
     found = true;
   }
   return found;

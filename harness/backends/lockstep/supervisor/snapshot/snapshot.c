@@ -71,7 +71,8 @@ static void describe_run(void) {
   describe_zombies();
   if (obstacle) return;
   /* Of several ended children, `wait` returns the one that was created first. */
-  qsort(snapshot->processes.items, snapshot->processes.count, sizeof(SavedProcess), compare_ages);
+  if (processes)
+    qsort(snapshot->processes.items, snapshot->processes.count, sizeof(SavedProcess), compare_ages);
   EACH(saved, snapshot->processes) {
     check_family(saved);
     if (!saved->process) continue;

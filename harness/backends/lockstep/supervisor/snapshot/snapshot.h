@@ -23,6 +23,24 @@
 /* A restore rewinds all variables except those with this mark. */
 #define LASTING __attribute__((section("lasting")))
 
+/* AddressSanitizer must be told which bytes of the supervisor's own allocators are in use. */
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/asan_interface.h>
+#define POISON ASAN_POISON_MEMORY_REGION
+#define UNPOISON ASAN_UNPOISON_MEMORY_REGION
+#define RED_ZONE 32
+static inline char *find_shadow(const char *address) {
+  size_t scale, offset;
+  __asan_get_shadow_mapping(&scale, &offset);
+  return (char *)(((uintptr_t)address >> scale) + offset);
+}
+#else
+#define POISON(start, size) (void)0
+#define UNPOISON(start, size) (void)0
+#define RED_ZONE 0
+#endif
+#define UNSANITIZED __attribute__((no_sanitize_address))
+
 /* store.c */
 
 /* Memory outside the heap, which is freed all at once. */
@@ -341,6 +359,7 @@ void restore_last_ids(void);
 /* heap.c */
 typedef struct {
   Region variables, heap;
+  Region shadow; /* what AddressSanitizer knows about the heap */
 } OwnState;
 
 bool has_own_heap(void);

@@ -17,8 +17,8 @@ LASTING int store = -1;
 static LASTING long store_end;
 
 /* Returns zeros. */
-void *allot(size_t size) {
-  size = (size + 15) & -16UL;
+void *allot(size_t wanted) {
+  size_t size = (wanted + RED_ZONE + 15) & -16UL;
   if (!pool || pool->used + size > pool->size) {
     size_t capacity = later(size, CHUNK_SIZE);
     Pool *chunk = mmap(NULL, sizeof *chunk + capacity, PROT_READ | PROT_WRITE,
@@ -27,8 +27,10 @@ void *allot(size_t size) {
     *chunk = (Pool){pool, capacity};
     pool = chunk;
   }
+  char *start = pool->data + pool->used;
   pool->used += size;
-  return pool->data + pool->used - size;
+  POISON(start + wanted, size - wanted);
+  return start;
 }
 
 char *allot_text(const char *text) { return strcpy(allot(strlen(text) + 1), text); }
@@ -43,6 +45,7 @@ void *extend(void *items, size_t *count, size_t size) {
 void free_pool(Pool *chunks) {
   for (Pool *next; chunks; chunks = next) {
     next = chunks->next;
+    UNPOISON(chunks->data, chunks->size);
     munmap(chunks, sizeof *chunks + chunks->size);
   }
 }

@@ -41,6 +41,8 @@ void forget_dead_threads(void);
 
 /* trees.c */
 extern Tree *trees;
+Tree *add_tree(int id, Node *node);
+void remove_tree(Tree *tree);
 Tree *find_tree(int id);
 void signal_tree(Tree *tree, int signal);
 void give_up(Thread *thread, const char *format, ...) __attribute__((format(printf, 2, 3)));

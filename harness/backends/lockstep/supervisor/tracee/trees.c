@@ -4,6 +4,22 @@
 
 Tree *trees;
 
+Tree *add_tree(int id, Node *node) {
+  Tree *tree = resize(NULL, sizeof *tree);
+  *tree = (Tree){.next = trees, .id = id, .node = node, .status = -1};
+  tree->random = next_random(&schedule_random);
+  return trees = tree;
+}
+
+void remove_tree(Tree *tree) {
+  FOR_EACH(Process, process, processes) ASSERT(process->tree != tree);
+  Tree **link = &trees;
+  while (*link != tree) link = &(*link)->next;
+  *link = tree->next;
+  free(tree->backlog.data);
+  free(tree);
+}
+
 Tree *find_tree(int id) {
   FOR_EACH(Tree, tree, trees)
     if (tree->id == id) return tree;
