@@ -25,8 +25,7 @@ const parts = [
   'packages',
   'LICENSE',
   'package.json',
-  'downloads.lock.json',
-  'npm-locks',
+  'locks',
   'tsconfig.json',
   'tsconfig.build.json',
 ]

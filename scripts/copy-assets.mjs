@@ -58,7 +58,7 @@ for (const page of [REPORT_PAGE, 'harness/commands/serve/page']) {
 const programs = listFiles('harness/backends')
   .filter((file) => COPIED.test(file) && !file.includes('testing/'))
   .map((file) => `harness/backends/${file}`)
-for (const path of [...programs, 'downloads.lock.json', 'npm-locks']) copy(path, `dist/${path}`)
+for (const path of [...programs, 'locks']) copy(path, `dist/${path}`)
 copy('node_modules/zod/LICENSE', 'dist/packed/joined/zod.LICENSE')
 
 copyTypes(packageEntryPoints, 'dist/packed')

@@ -1,4 +1,4 @@
-/** Keeps one lock file in `npm-locks/` for each set of npm packages that a built-in system or client installs on first use. */
+/** Keeps one lock file in `locks/npm/` for each set of npm packages that a built-in system or client installs on first use. */
 import { copyFileSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { loadCatalog } from '../harness/base/catalog.ts'

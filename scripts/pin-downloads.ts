@@ -1,6 +1,6 @@
 /**
- * `npx tsx scripts/pin-downloads.ts [amd64|arm64]`: adds missing digests to `downloads.lock.json` and missing lock files to
- * `npm-locks/`, and drops unused ones. It never changes a digest; to update one, remove its line first. Needs micromamba and,
+ * `npx tsx scripts/pin-downloads.ts [amd64|arm64]`: adds missing digests to `locks/downloads.json` and missing lock files to
+ * `locks/npm/`, and drops unused ones. It never changes a digest; to update one, remove its line first. Needs micromamba and,
  * for base images, Docker with access to a registry. Only conda-forge's files depend on the architecture, which defaults to amd64.
  */
 import { writeFileSync } from 'node:fs'

@@ -2,7 +2,7 @@
  * Installs npm packages on first use. The drivers and libraries of tested systems are large, and most users need none of them,
  * so they are no dependencies of schism.
  *
- * Each set of packages that a built-in system needs has a lock file of npm in `npm-locks/`, with the digests of all direct and
+ * Each set of packages that a built-in system needs has a lock file of npm in `locks/npm/`, with the digests of all direct and
  * indirect dependencies. `scripts/pin-downloads.ts` writes these files.
  */
 import { createHash } from 'node:crypto'
@@ -14,7 +14,7 @@ import type { Driver, InstallOptions, NpmPackages } from '../plugin/packages.ts'
 import { cacheFolder } from './cache-folder.ts'
 import { EnvironmentError, UsageError } from './errors.ts'
 
-export const NPM_LOCKS = join(import.meta.dirname, '../../npm-locks')
+export const NPM_LOCKS = join(import.meta.dirname, '../../locks/npm')
 
 export const NOT_PINNED = '(not pinned by a digest)'
 

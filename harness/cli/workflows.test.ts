@@ -135,7 +135,7 @@ describe('the GitHub action', () => {
 })
 
 describe('the GitLab template', () => {
-  const jobs = parse(textOf('ci/gitlab.yml'))
+  const jobs = parse(textOf('examples/gitlab-ci.yml'))
 
   test('defines the job that the example extends, with reports and artifacts', () => {
     const [example] = gitLab
@@ -152,7 +152,7 @@ describe('the GitLab template', () => {
 
   test('uses only options that schism has', () => {
     const options = [
-      ...`${textOf('ci/gitlab.yml')}${blocksOf('yaml').at(-1)}`.matchAll(/ (--\w+)/g),
+      ...`${textOf('examples/gitlab-ci.yml')}${blocksOf('yaml').at(-1)}`.matchAll(/ (--\w+)/g),
     ]
       .map(([, name]) => name!.slice(2))
       .filter((name) => !['depth', 'branch', 'no'].includes(name))

@@ -163,10 +163,9 @@ test('the digest of the engine follows all code and dependencies, but no prose, 
   const code = [
     'harness/backends/lockstep/supervisor/scheduler/scheduler.c',
     'harness/search/hunt/search.ts',
-    'downloads.lock.json',
     'tsconfig.json',
     'tsconfig.build.json',
-    ...'bin checkers nemesis npm-locks results scripts systems workloads'
+    ...'bin checkers locks nemesis results scripts systems workloads'
       .split(' ')
       .map((name) => `${name}/a.ts`),
   ]

@@ -31,14 +31,14 @@ const ENGINE_FOLDERS = [
   'bin',
   'checkers',
   'harness',
+  'locks',
   'nemesis',
-  'npm-locks',
   'results',
   'scripts',
   'systems',
   'workloads',
 ]
-const ENGINE_FILES = ['downloads.lock.json', 'tsconfig.json', 'tsconfig.build.json']
+const ENGINE_FILES = ['tsconfig.json', 'tsconfig.build.json']
 
 /**
  * A digest of the engine, on which every check depends: all code and all pinned dependencies. Systems count too, because they

@@ -11,7 +11,7 @@ const CONFIGURATION = /^(package(-lock)?\.json|tsconfig.*)$/
 /** Vitest loads these files, and what they import, for every test. */
 const SET_UP = ['vitest.config.ts', 'scripts/suite/set-up.ts', 'scripts/suite/test-folder.ts']
 const BUILT =
-  /^(bin|checkers|harness|nemesis|npm-locks|results|systems|workloads)\/|^scripts\/[^/]*\.mjs$|^downloads/
+  /^(bin|checkers|harness|locks|nemesis|results|systems|workloads)\/|^scripts\/[^/]*\.mjs$/
 const FOR_TESTS = /\.test(-helper)?\.ts$|\/testing\//
 const MODULE = /\.(tsx?|mjs)$/
 

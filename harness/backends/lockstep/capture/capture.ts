@@ -1,5 +1,5 @@
 /**
- * Keeps what the nodes of a run send to each other and what they do to their disks (`supervisor/network/capture.c`). It saves that as lines of
+ * Keeps what the nodes of a run send to each other and what they do to their disks. It saves that as lines of
  * the message log, and as a file for Wireshark.
  */
 import { existsSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** Partitions, delays, losses and resets on the links of the supervisor (`supervisor/network/links.c`). The evidence is read from there, too. */
+/** Partitions, delays, losses and resets on the links of the supervisor (`supervisor/network/links.c`). */
 import { type Clock, milliseconds, sleep } from '../../../base/clock.ts'
 import { EnvironmentError } from '../../../base/errors.ts'
 import type { Grudge, Network } from '../../../plugin/capabilities/network.ts'

@@ -1,4 +1,4 @@
-/** The digests of what schism downloads for its images. `scripts/pin-downloads.ts` writes them into `downloads.lock.json`. */
+/** The digests of what schism downloads for its images. `scripts/pin-downloads.ts` writes them into `locks/downloads.json`. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DebianRelease } from '../../../plugin/container.ts'
@@ -14,7 +14,7 @@ export interface Pins {
   readonly condaFiles: Readonly<Record<string, string>>
 }
 
-export const PINS_FILE = join(import.meta.dirname, '../../../../downloads.lock.json')
+export const PINS_FILE = join(import.meta.dirname, '../../../../locks/downloads.json')
 
 export const readPins = (): Pins => JSON.parse(readFileSync(PINS_FILE, 'utf8'))
 
