@@ -6,8 +6,8 @@
 typedef struct {
   const char *name;
   Handler *handle;
-  bool (*is_file_call)(const Thread *thread);
-  Difference difference; /* of a refused call */
+  bool (*is_file_call)(const Thread *thread); /* whether it is no step; without it, it is one */
+  Difference difference;                      /* of a refused call */
   int argument_count;
 } Call;
 const Call *find_call(long number);
