@@ -76,9 +76,8 @@ describe('a hunt', () => {
   })
 
   test('counts a fault that its short form has named', async () => {
-    const asked = '--seeds 1..2 --time-limit 4 --rate 20 --faults kill:n1 --fault-interval 1'.split(
-      ' ',
-    )
+    const asked =
+      '--runs 50 --jobs 1 --time-limit 2 --rate 20 --faults kill:n1 --fault-interval 0.5'.split(' ')
     const { exitCode, stdout } = await schism('hunt', 'raft', ...asked)
     expect(exitCode, stdout).toBe(0)
   })

@@ -33,7 +33,7 @@ test('the page lists each folder', () => {
 
 test('a file includes only headers of its own layer and of lower ones', () => {
   const upward = files.flatMap(({ path, part, code }) =>
-    findAll(code, /^#include "([\w/.]*)\/[^/]+"/gm)
+    findAll(code, /^#include "([\w/.]*)\/[^/"]+"/gm)
       // The code that runs inside programs needs the constants of the processor, and nothing else.
       .filter(
         (other) =>
