@@ -104,7 +104,8 @@ describe.skipIf(process.getuid?.() !== 0)('virtual time in the engine', () => {
     expect(exitCode, stderr).toBe(0)
     expect(stdout).toMatch(/^n2 \d+ .*once\.mjs\n.*gdb$/m)
     expect(stderr).toMatch(/stopped at .* event 5 .*stopped at .* event 3 /s)
-  })
+    // It also builds the images of the engine, which takes six minutes on a quiet host.
+  }, 1_500_000)
 
   test('a known bug of a server gives the same history as on the host', async () => {
     const histories = []
