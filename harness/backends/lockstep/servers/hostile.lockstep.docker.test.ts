@@ -62,6 +62,8 @@ test.each(['ext4', 'posix'])(
     })
     const episodes = await planEveryFault()
     writeFileSync(join(folder, 'plan.json'), JSON.stringify({ episodes }))
+    // On a busy host, the marker process may still be starting.
+    await expect.poll(() => readHost().status![0]).toContain('sleeping')
     const before = readHost()
 
     const attack = readFileSync(
