@@ -180,20 +180,24 @@ export class FinalPhase {
     if (this.context.plan.endsWithFinalCalls) return true
     const isScripted = run.schedule.calls !== undefined
     const needsWrite = isScripted ? answers.hasTriedWrite : answers.hasWritten
-    const deadline = this.shouldWaitForRecovery
-      ? this.silentSince + milliseconds(timeoutMs)
-      : environment.clock.now() + milliseconds(SHORT_PROBE_MS)
+    const findDeadline = (): number =>
+      this.shouldWaitForRecovery
+        ? this.silentSince + milliseconds(timeoutMs)
+        : environment.clock.now() + milliseconds(SHORT_PROBE_MS)
+    const deadline = findDeadline()
     const hasProbed = (isScripted || this.shouldWaitForRecovery) && (await this.probeActions())
-    return this.probe(needsWrite && !hasProbed ? 'write' : 'answer', deadline)
+    // An answer to one of those actions has ended the silence.
+    return this.probe(needsWrite && !hasProbed ? 'write' : 'answer', deadline, findDeadline())
   }
 
   /** Runs the workload's own probe. @returns whether it has one */
   private async probeActions(): Promise<boolean> {
-    const { run, plan, suspects, timeoutMs, signal } = this.context
+    const { run, plan, suspects, answers, timeoutMs, signal } = this.context
     const calls = plan.probe?.(run.schedule.episodes.length > 0 ? timeoutMs : 0)
     if (calls === undefined) return false
     const record: RunSettings<Call>['record'] = (event) => {
       suspects?.handleEvent(event as HistoryEvent)
+      answers.handleEvent(event as HistoryEvent)
       return event as HistoryEvent
     }
     await this.reachEachNode().run(calls, signal, { record })
@@ -215,10 +219,15 @@ export class FinalPhase {
   }
 
   /** Runs a probe and records its result. @returns whether the probe reached its goal */
-  private async probe(goal: ProbeRequest['goal'], deadline: number): Promise<boolean> {
+  private async probe(
+    goal: ProbeRequest['goal'],
+    deadline: number,
+    goalDeadline = deadline,
+  ): Promise<boolean> {
     const { interpreter, generators, safe, signal, recorder, timeoutMs, environment } = this.context
     const suspects = goal === 'each-node' ? undefined : this.context.suspects
-    const result = await probe({ interpreter, generators, safe, suspects, signal, goal, deadline })
+    const limits = { goal, deadline, goalDeadline }
+    const result = await probe({ interpreter, generators, safe, suspects, signal, ...limits })
     if (signal.aborted) return false
     const silentMs = Math.ceil((environment.clock.now() - this.silentSince) / 1e6)
     recorder.recordObservation({ kind: 'probe', ...result, silentMs, timeoutMs })

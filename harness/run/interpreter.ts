@@ -175,6 +175,10 @@ export class Interpreter<C extends Call> {
     return [...new Set(this.threads.map(({ node }) => node))]
   }
 
+  findNode(thread: number): string {
+    return this.threads[thread]!.node
+  }
+
   async close(): Promise<void> {
     for (const thread of this.threads) thread.cancelTimeout?.()
     await Promise.all(this.threads.map((thread) => this.closeClient(thread)))

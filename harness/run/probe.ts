@@ -9,7 +9,7 @@ import type { LivenessProbe } from '../../checkers/shared/fault-events.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { milliseconds, seconds } from '../base/clock.ts'
 import type { NewEvent } from '../base/recorder.ts'
-import type { Generator } from '../plugin/generator.ts'
+import type { Context, Generator, Step } from '../plugin/generator.ts'
 import { isAnswered } from './answers.ts'
 import { stagger, stream } from './generators/index.ts'
 import type { Interpreter } from './interpreter.ts'
@@ -27,6 +27,8 @@ export interface ProbeRequest {
   readonly suspects?: UnresponsiveTracker | undefined
   /** When to give up; ns. The probe makes a few attempts in any case. */
   readonly deadline: number
+  /** When to give up if the goal is not reached, ns; default: `deadline`. */
+  readonly goalDeadline?: number | undefined
   readonly signal: AbortSignal
 }
 
@@ -48,17 +50,39 @@ const OVERTIME_NS = seconds(60)
 const ENOUGH_CALLS = 100
 
 export const probe = async (request: ProbeRequest): Promise<ProbeResult> => {
-  const { interpreter, generators, deadline, signal } = request
+  const { interpreter, generators, deadline, goalDeadline = deadline, signal } = request
   const tally = new Tally(request)
   const either = AbortSignal.any([signal, tally.over.signal])
   for (const generator of generators) {
     if (either.aborted) break
-    await interpreter.run(stagger(INTERVAL_NS, stream(0), generator), either, {
-      until: deadline + OVERTIME_NS,
+    const calls = new Backoff(stagger(INTERVAL_NS, stream(0), generator), tally)
+    await interpreter.run(calls, either, {
+      until: goalDeadline + OVERTIME_NS,
       record: (event) => tally.record(event),
     })
   }
   return tally.result()
+}
+
+/**
+ * Sends one call at a time to a node whose last call got no answer. A server goes on working for calls that have timed out, so
+ * more of them could keep a correct server overloaded for ever, and the probe would blame it for that.
+ */
+class Backoff implements Generator {
+  constructor(
+    private readonly inner: Generator,
+    private readonly tally: Tally,
+  ) {}
+
+  step(context: Context): Step {
+    const free = context.free.filter((thread) => this.tally.mayCall(thread))
+    const step = this.inner.step({ ...context, free })
+    return step.kind === 'done' ? step : { ...step, next: new Backoff(step.next, this.tally) }
+  }
+
+  update(context: Context, event: HistoryEvent): Generator {
+    return new Backoff(this.inner.update(context, event), this.tally)
+  }
 }
 
 class Tally {
@@ -66,6 +90,8 @@ class Tally {
   private readonly nodes = new Map<string, { attempts: number; answers: number }>()
   /** Calls that have begun, by node and by kind. */
   private readonly calls = { nodes: new Map<string, number>(), kinds: new Map<string, number>() }
+  /** The nodes whose last call got no answer. */
+  private readonly failing = new Set<string>()
   private attempts = 0
   private hasWritten = false
   private hasSucceeded = false
@@ -87,12 +113,21 @@ class Tally {
     node.attempts++
     this.attempts++
     if (isAnswered(event)) node.answers++
+    if (isAnswered(event)) this.failing.delete(event.node!)
+    else this.failing.add(event.node!)
     this.hasWritten ||= event.type === 'ok' && !this.request.safe.has(event.f)
     this.error = event.error ?? this.error
-    const isLate = event.time >= this.request.deadline && this.attempts >= MIN_FAILED_ATTEMPTS
+    const { deadline, goalDeadline = deadline } = this.request
+    const giveUpAt = this.hasReachedGoal() ? deadline : goalDeadline
+    const isLate = event.time >= giveUpAt && this.attempts >= MIN_FAILED_ATTEMPTS
     this.hasSucceeded ||= this.isDone()
     if (this.hasSucceeded || (isLate && this.hasTriedEnough())) this.over.abort()
     return event
+  }
+
+  mayCall(thread: number): boolean {
+    const node = this.request.interpreter.findNode(thread)
+    return !this.failing.has(node) || this.calls.nodes.get(node) === this.nodes.get(node)!.attempts
   }
 
   private isDone(): boolean {
