@@ -96,7 +96,7 @@ const toys: Readonly<Record<string, string>> = {
         checkers: { 'toy-rising': rising },
       }),
     })`,
-  'nemesis/toy-nap.ts': `
+  'nemesis/process/toy-nap.ts': `
     import { z } from 'zod'
     import type { Fault } from '../harness/index.ts'
 

@@ -46,23 +46,6 @@ export const backendTraits: Readonly<Record<BackendName, BackendTraits>> = {
   hosts: { label: 'tests of hosts', isDeterministic: false, isExternal: true },
 }
 
-/** Renames the field `cluster`, as earlier versions called it, to `backend`. Returns any other value unchanged. */
-export const renameClusterField = (value: unknown): unknown => {
-  if (typeof value !== 'object' || value === null) return value
-  if (!('cluster' in value) || 'backend' in value) return value
-  const { cluster, ...rest } = value
-  return { ...rest, backend: cluster }
-}
-
-/** Updates a stored run or finding. Runs of the former virtual machine move to `docker`, which runs the same containers. */
-export const upgradeStoredRun = (value: unknown): unknown => {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
-  // If somebody has added `backend` to an old file, it wins over `cluster`.
-  const { cluster, machine, ...rest } = value as Readonly<Record<string, unknown>>
-  const backend = rest.backend ?? (machine === undefined ? cluster : 'vm')
-  return backend === undefined ? rest : { ...rest, backend: backend === 'vm' ? 'docker' : backend }
-}
-
 /** Whether a run tests a Maelstrom program, on whichever backend. */
 export const testsProgram = (run: {
   readonly backend?: BackendName | undefined

@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { renameClusterField } from './backends.ts'
+import { resolveBackendAlias } from './aliases.ts'
 import { findingPlan, listSubfolders } from './finding.ts'
 import { refuseDeepNesting } from './formats/rounded-numbers.ts'
 import { readRegularFile } from './regular-file.ts'
@@ -81,7 +81,7 @@ export const campaignRecord = z.object({
   version: z.literal(1),
   name: z.string(),
   configuration: z
-    .preprocess(renameClusterField, z.record(z.string(), z.string()))
+    .preprocess(resolveBackendAlias, z.record(z.string(), z.string()))
     .describe('what determines its runs'),
   updatedAt: z.string(),
   isRunning: z.boolean(),

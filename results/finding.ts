@@ -8,7 +8,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { upgradeStoredRun } from './backends.ts'
+import { upgradeStoredRun } from './aliases.ts'
 import { machine } from './machine.ts'
 import { runSpec } from './run.ts'
 import { FINDING_PLAN_FILE, files } from './store.ts'

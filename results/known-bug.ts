@@ -6,7 +6,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { type BackendName, backendTraits, renameClusterField } from './backends.ts'
+import { resolveBackendAlias } from './aliases.ts'
+import { type BackendName, backendTraits } from './backends.ts'
 import { omitUndefined } from './defined.ts'
 import { parameterValues } from './parameter-values.ts'
 import { formatParameters, type RunParameters } from './run-parameters.ts'
@@ -36,7 +37,7 @@ const options = z.record(z.string(), z.string())
 
 /** The run parameters of a known bug. Defaults are not filled in, so that the command that reproduces the bug stays short. */
 const parameters = z
-  .preprocess(renameClusterField, z.record(z.string(), z.json()))
+  .preprocess(resolveBackendAlias, z.record(z.string(), z.json()))
   .refine(
     (given) => parameterValues.strict().safeParse({ seed: 1, ...given }).success,
     'expected parameters of a run',

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { readJson } from './archive/read-json.ts'
-import { upgradeStoredRun } from './backends.ts'
+import { aliases, upgradeStoredRun } from './aliases.ts'
 import { BRANCHES_FILE, type BranchesRecord, branchesRecord } from './branches.ts'
 import { formatReplayCommand } from './replay-command.ts'
 import { type RunRecord, runRecord } from './run.ts'
@@ -21,8 +21,7 @@ export const readBranches = (folder: string): BranchesRecord | undefined =>
 const PLAIN_COMMAND = /^npx schism test [a-z][\w-]*( [\w,=+:.%-]+)*$/
 const SAFE_OPTIONS: ReadonlySet<string> = new Set([
   '--option',
-  // The former name of `--backend`.
-  '--cluster',
+  ...Object.keys(aliases.options).map((name) => `--${name}`),
   ...parameterNames.filter((name) => name !== 'image').map((name) => `--${toOptionName(name)}`),
 ])
 

@@ -235,16 +235,6 @@ export type RunParameters = Declared<WithDefault | 'seed'> &
 
 type Parsed = { readonly value: unknown } | { readonly problem: string }
 
-/** Maps the common names of two faults to the names under which runs record them. */
-export const FAULT_ALIASES: ReadonlyMap<string, string> = new Map([
-  ['clock-skew', 'clock-jump'],
-  ['network-partition', 'partition'],
-])
-
-/** Replaces the alias in the name or the short form of a fault: `clock-skew:n1` becomes `clock-jump:n1`. */
-export const resolveFaultAlias = (text: string): string =>
-  text.replace(/^[^:]*/, (name) => FAULT_ALIASES.get(name) ?? name)
-
 /** Nanoseconds since 1970 must fit into 63 bits, also with a clock fault. */
 export const isStartDate = (text: string): boolean =>
   /^20\d\d-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text) === true
@@ -254,10 +244,7 @@ export const START_DATE_PROBLEM = 'expected a day from 2000 to 2099, such as 203
 /** Parsers for the text parameters that have their own syntax. */
 const grammars: Partial<Record<ParameterName, (text: string) => Parsed>> = {
   faults: (text) => ({
-    value: text
-      .split(',')
-      .filter((name) => name !== '' && name !== 'none')
-      .map(resolveFaultAlias),
+    value: text.split(',').filter((name) => name !== '' && name !== 'none'),
   }),
   expect: (text) =>
     /^violation(:|$)/.test(text)

@@ -5,8 +5,8 @@
 import { z } from 'zod'
 import type { Catalog } from '../harness/base/catalog.ts'
 import { targets } from '../harness/run/schedule/targets.ts'
-import { linksSchema } from '../nemesis/shared/links.ts'
-import { FAULT_ALIASES } from '../results/run-parameters.ts'
+import { linksSchema } from '../nemesis/network/links.ts'
+import { aliases } from '../results/aliases.ts'
 
 type Schema = z.core.JSONSchema.JSONSchema
 
@@ -57,11 +57,11 @@ export const generatePlanTypes = ({ faults }: Catalog): string =>
     'export interface FaultPlans {',
     ...[...faults].flatMap(([name, { summary, schema }]) => [
       `  /** ${summary[0]!.toUpperCase()}${summary.slice(1)}. */`,
-      formatField(name.includes('-') ? quote(name) : name, toJson(schema), '  '),
+      formatField(/\W/.test(name) ? quote(name) : name, toJson(schema), '  '),
     ]),
-    ...[...FAULT_ALIASES].flatMap(([alias, name]) => [
-      `  /** Another name for \`${name}\`. */`,
-      `  readonly ${quote(alias)}: FaultPlans[${quote(name)}]`,
+    ...(['clock-skew', 'network-partition'] as const).flatMap((alias) => [
+      `  /** Another name for \`${aliases.faults[alias]}\`. */`,
+      `  readonly ${quote(alias)}: FaultPlans[${quote(aliases.faults[alias])}]`,
     ]),
     '}',
     '',

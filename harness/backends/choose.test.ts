@@ -116,14 +116,14 @@ test.each<readonly [RunRequirements, BackendName, string]>([
     'cannot inject the fault corrupt into garage; use --backend docker',
   ],
   [
-    { target: named('etcd'), faults: ['crash-at-call'] },
+    { target: named('etcd'), faults: ['syscall:crash'] },
     'docker',
-    'cannot inject the fault crash-at-call into etcd; use --backend lockstep',
+    'cannot inject the fault syscall:crash into etcd; use --backend lockstep',
   ],
   [
-    { target: named('mysql-group'), faults: ['crash-at-call'] },
+    { target: named('mysql-group'), faults: ['syscall:crash'] },
     'docker',
-    'cannot inject the fault crash-at-call into mysql-group',
+    'cannot inject the fault syscall:crash into mysql-group',
   ],
   [
     { target: named('raft'), schedule: partitionAfter({ on: 'send' }) },
@@ -145,10 +145,10 @@ test.each<readonly [RunRequirements, BackendName, string]>([
 
 test('a fault that the usual backend lacks moves the run, and a remark says so', async () => {
   const remarks: string[] = []
-  const demand = { target: named('etcd'), faults: ['crash-at-call'] }
+  const demand = { target: named('etcd'), faults: ['syscall:crash'] }
   expect(await chooseBackend(demand, { remark: (line) => remarks.push(line) })).toBe('lockstep')
   expect(remarks).toEqual([
-    'using --backend lockstep: docker cannot inject the fault crash-at-call into etcd',
+    'using --backend lockstep: docker cannot inject the fault syscall:crash into etcd',
   ])
 })
 

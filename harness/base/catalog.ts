@@ -7,7 +7,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, extname, join } from 'node:path'
 import type { CheckerPlugin } from '../../checkers/core/checker.ts'
 import type { Model } from '../../checkers/core/model.ts'
-import type { Fault } from '../plugin/fault.ts'
+import type { Fault, FaultFamily } from '../plugin/fault.ts'
 import type { Protocol } from '../plugin/protocol.ts'
 import type { System } from '../plugin/system.ts'
 import type { Template } from '../plugin/template.ts'
@@ -33,6 +33,7 @@ export interface Catalog {
   readonly workloads: ReadonlyMap<string, CatalogEntry<Workload>>
   /** The workloads for `--program`, keyed by their names in Maelstrom. */
   readonly programWorkloads: ReadonlyMap<string, ProgramWorkload>
+  /** Each kind of a family has its own entry, such as `damage:bitflip`. */
   readonly faults: ReadonlyMap<string, CatalogEntry<Fault>>
   /** Fault schedules by name. */
   readonly templates: ReadonlyMap<string, CatalogEntry<Template>>
@@ -46,6 +47,8 @@ const root = join(import.meta.dirname, '../..')
 /** Compiled code loads compiled plug-ins (`.js`); source loads source (`.ts`). */
 const extension = extname(import.meta.filename)
 
+const FAULT_GROUPS = ['network', 'process', 'clock', 'disk', 'resources', 'cluster']
+
 /** Folders of each kind of plug-in, relative to the project. */
 const folders: Readonly<Record<keyof Catalog, readonly string[]>> = {
   systems: ['', 'mongodb', 'redis', 's3', 'sql', 'workers', 'reference'].map((group) =>
@@ -54,7 +57,7 @@ const folders: Readonly<Record<keyof Catalog, readonly string[]>> = {
   protocols: [join('systems', 'protocols')],
   workloads: ['workloads'],
   programWorkloads: [join('workloads', 'maelstrom')],
-  faults: ['nemesis'],
+  faults: FAULT_GROUPS.map((group) => join('nemesis', group)),
   templates: [join('nemesis', 'templates')],
   checkers: ['run', 'strong-consistency', 'weak-consistency', 'transactions', 'data-types'].map(
     (group) => join('checkers', group),
@@ -86,11 +89,29 @@ export const loadPlugIns = async <K extends keyof Catalog>(
 ): Promise<ReadonlyMap<string, PlugIn<K>>> => {
   const found = await Promise.all(
     filesOf(kind, from).map(async ({ name, path }) => {
-      const plugIn = await load<PlugIn<K>>(path)
+      const plugIn = await load<object>(path)
+      if (kind === 'faults' && plugIn !== undefined) return listKinds(name, plugIn as Fault)
       return plugIn === undefined ? [] : [[name, plugIn] as const]
     }),
   )
-  return new Map(found.flat())
+  return new Map(found.flat() as [string, PlugIn<K>][])
+}
+
+/** The kinds of a fault under their full names, or else the fault itself. */
+export const listKinds = (name: string, fault: Fault | FaultFamily): [string, Fault][] =>
+  'kinds' in fault
+    ? Object.entries(fault.kinds).map(([kind, one]) => [`${name}:${kind}`, one])
+    : [[name, fault]]
+
+/** Loads schism's own faults as users see them: by group, and with one entry for each family. */
+export const loadFaultGroups = async () => {
+  const faults = FAULT_GROUPS.flatMap((group) =>
+    scan(join(root, 'nemesis', group)).map(async ({ name, path }) => {
+      const fault = await load<Fault | FaultFamily>(path)
+      return fault === undefined ? [] : [{ group, name, fault }]
+    }),
+  )
+  return (await Promise.all(faults)).flat()
 }
 
 /** Loads one plug-in by name, without loading the database drivers of the others. Returns undefined if it does not exist. */
@@ -135,8 +156,8 @@ const ownFilesOf = (kind: keyof Catalog): ReturnType<typeof scan> => {
 
 const filesOf = (kind: keyof Catalog, from: string): ReturnType<typeof scan> => {
   const files = folders[kind].flatMap((folder) => scan(join(from, folder)))
-  if (kind !== 'checkers') return files
-  // Checkers are split into folders only to layer their imports. Users see one list, sorted by file name.
+  if (kind !== 'checkers' && kind !== 'faults') return files
+  // The folders of checkers and faults must not change the order of verdicts, or what a seed draws.
   return files.toSorted((a, b) => (a.name + extension < b.name + extension ? -1 : 1))
 }
 

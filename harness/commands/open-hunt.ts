@@ -3,16 +3,15 @@
 import { resolve } from 'node:path'
 import type { BackendName } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import { resolveFaultAlias } from '../../results/run-parameters.ts'
 import { chooseBackend, planOnBackend } from '../backends/choose.ts'
 import { backends } from '../backends/index.ts'
-import { type Catalog, requirePlugIn } from '../base/catalog.ts'
+import type { Catalog } from '../base/catalog.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { EnvironmentError, UsageError } from '../base/errors.ts'
 import { resolveFileNames } from '../run/own-files.ts'
 import { resolveWorkloadName } from '../run/plan.ts'
 import { deriveRunRequirements, findScheduleSource } from '../run/request.ts'
-import { toFaultName } from '../run/schedule/short-form.ts'
+import { formatFault, parseFaults } from '../run/schedule/short-form.ts'
 import { hideOptions } from '../run/secret-options.ts'
 import { findAbilities } from '../search/hunt/abilities.ts'
 import { type ChooserState, createGuidedChooser, withSweep } from '../search/hunt/choosers.ts'
@@ -143,25 +142,27 @@ export const specifyHunt = async (
 ): Promise<Hunt> => {
   const { seed: _, backend: asked, workload, ...given } = request.parameters
   const { planFile, options } = request
-  const withoutFaults = request.withoutFaults?.map(resolveFaultAlias)
-  for (const name of withoutFaults ?? []) requirePlugIn('fault', found.catalog.faults, name)
+  const parse = (texts: readonly string[]) => parseFaults(texts, found.catalog.faults)
+  const withoutFaults = request.withoutFaults && parse(request.withoutFaults).map(({ name }) => name)
   if (withoutFaults?.length && findScheduleSource(planFile, given) !== undefined)
     throw new UsageError(
       '--without-faults: found it together with faults or a plan, expected only one of them',
     )
   const { faults, ...own } = found.parameters?.(given) ?? {}
   const hasSchedule = findScheduleSource(planFile, given) !== undefined
-  const parameters = {
-    ...own,
-    ...(!hasSchedule &&
-      faults && { faults: faults.filter((one) => !withoutFaults?.includes(toFaultName(one))) }),
-    ...given,
-  }
+  const { faults: texts, ...parameters } = resolveFileNames(
+    { ...own, ...(!hasSchedule && faults && { faults }), ...given },
+    found.catalog,
+  )
+  const choices = texts && parse(texts).filter(({ name }) => !withoutFaults?.includes(name))
+  const names = choices && { faults: [...new Set(choices.map(({ name }) => name))] }
   const name = workload && resolveWorkloadName(workload, found.catalog)
   const specify = (backend: BackendName): Hunt => ({
     ...found.spec,
     timeLimitS: backends[backend].hunt.timeLimitS,
-    ...resolveFileNames(parameters, found.catalog),
+    ...parameters,
+    ...names,
+    ...(choices?.some(({ parts }) => parts.length > 0) && { shortForms: choices.map(formatFault) }),
     ...omitUndefined({
       planFile,
       withoutFaults,
@@ -171,7 +172,7 @@ export const specifyHunt = async (
     backend,
     options: hideOptions({ ...found.spec, workload: name, options }, found.catalog).options,
   })
-  const demand = deriveRunRequirements(found, parameters)
+  const demand = deriveRunRequirements(found, { ...parameters, ...names })
   const preferences = {
     asked,
     prefersSimulation: () => true,
@@ -207,7 +208,7 @@ const findHuntAbilities = async (
   return findAbilities(
     found,
     backend,
-    hunt.faults?.map(toFaultName),
+    hunt.faults,
     { progress: printLine, signal },
     ofWorkers,
   )

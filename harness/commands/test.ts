@@ -11,6 +11,7 @@ import { planRun } from '../run/plan.ts'
 import { deriveRunRequirements, makeRequest } from '../run/request.ts'
 import type { ViolationPolicy } from '../run/run.ts'
 import type { Batch, BatchReview } from './batch.ts'
+import { parseFaults } from '../run/schedule/short-form.ts'
 import { type CommandContext, hasContainerEngine } from './execution.ts'
 import { loadGivenSystem, type SystemRequest } from './system.ts'
 import { findFallback, isScriptInEngine } from './trial.ts'
@@ -51,9 +52,10 @@ export const planTest = async (asked: TestRequest, context: CommandContext): Pro
   const onViolation = chooseOnViolation(asked, run.backend, context)
   const planNth = (nth: number) =>
     planRun({ ...request, seed: (request.seed + nth) % (MAX_SEED + 1) }, system.catalog)
-  for (const fault of testsProgram(run) ? (parameters.faults ?? []) : [])
-    if (run.nodes === 1 && !run.faults.includes(fault))
-      warn(`${fault} is left out: a single node has no links to other nodes`)
+  const named = testsProgram(run) && parameters.faults ? (request.faults ?? []) : []
+  for (const { name } of parseFaults(named, system.catalog.faults))
+    if (run.nodes === 1 && !run.faults.includes(name))
+      warn(`${name} is left out: a single node has no links to other nodes`)
   const jobs = function* (): Generator<Job> {
     for (let nth = 0; nth < count; nth++) {
       const spec = nth === 0 ? run : planNth(nth)

@@ -9,7 +9,7 @@
 import { basename, extname, resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { RunRecord } from '../../results/run.ts'
-import { FAULT_ALIASES } from '../../results/run-parameters.ts'
+import { aliases } from '../../results/aliases.ts'
 import { type Catalog, listPlugInNames, type PlugInOrigin } from '../base/catalog.ts'
 import { kindOfDefinition } from '../base/define.ts'
 import { UsageError } from '../base/errors.ts'
@@ -90,7 +90,7 @@ const addPlugIn = <C extends Definitions>(
 ): C => {
   const { file, exportName } = plugIn.origin
   const plain = exportName === 'default' ? basename(file, extname(file)) : toKebabCase(exportName)
-  const isAlias = kind === 'fault' && FAULT_ALIASES.has(plain)
+  const isAlias = kind === 'fault' && Object.hasOwn(aliases.faults, plain)
   const free = isAlias || listPlugInNames(places[kind]).includes(plain) ? `own-${plain}` : plain
   const name = isTest(plugIn) ? TEST_WORKLOAD : free
   const known: ReadonlyMap<string, { readonly origin?: PlugInOrigin }> = catalog[places[kind]]

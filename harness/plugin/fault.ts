@@ -110,6 +110,13 @@ export interface Fault<P extends Json = Json, D extends Json = Json> {
   healed(cluster: Cluster, injection: Injection<D>): Promise<Evidence>
 }
 
+/** A fault with a parameter. `damage:bitflip` names one kind of `damage`, and `damage` alone means all its kinds. */
+export interface FaultFamily {
+  /** One line for `schism list`. */
+  readonly summary: string
+  readonly kinds: Readonly<Record<string, Fault>>
+}
+
 /** The cluster that a fault with these `needs` receives. */
 export type ClusterFor<A extends Ability> = ClusterWith<CapabilityFor<A>>
 

@@ -34,7 +34,7 @@ import type { RunRequest } from './request.ts'
 import { checkSchedule, formatFirstIssue } from './schedule/check.ts'
 import { generateSchedule } from './schedule/generate.ts'
 import { readSchedule } from './schedule/read.ts'
-import { applyShortForm, toFaultName } from './schedule/short-form.ts'
+import { applyShortForm, formatFault, parseFaults } from './schedule/short-form.ts'
 import { expandTemplate } from './schedule/template.ts'
 import { buildRunTopology } from './schedule/topology.ts'
 import { hideOptions } from './secret-options.ts'
@@ -220,12 +220,16 @@ const makeSchedule = (
       templates: catalog.templates,
       random: chance,
     })
+  // A fault may be given twice, with other settings.
+  const choices = new Map(
+    parseFaults(request.faults, catalog.faults).map((choice) => [formatFault(choice), choice]),
+  )
   const faults = new Map(
-    request.faults.map((text) => [text, applyShortForm(text, catalog.faults, topology)] as const),
+    [...choices].map(([text, choice]) => [text, applyShortForm(choice, catalog.faults, topology)]),
   )
   const intervalS = request.faultIntervalS
   const { episodes } = generateSchedule({ faults, topology, timeLimitS, intervalS, random: chance })
-  return { episodes: episodes.map((one) => ({ ...one, fault: toFaultName(one.fault) })) }
+  return { episodes: episodes.map((one) => ({ ...one, fault: choices.get(one.fault)!.name })) }
 }
 
 /** Gives a run its start time, and a readable id that is unique on this host and sorts by time. */

@@ -19,7 +19,7 @@ import { version } from '../base/version.ts'
 import { resolveFileNames } from './own-files.ts'
 import { formatFirstIssue } from './schedule/check.ts'
 import { readJson } from './schedule/read.ts'
-import { toFaultName } from './schedule/short-form.ts'
+import { parseFaults } from './schedule/short-form.ts'
 import { listExternalCode, listTextOptions, requireTrust } from './trust.ts'
 
 /** A run specification in which fields are optional if they have a default or can be derived from the seed. */
@@ -88,7 +88,8 @@ export const deriveRunRequirements = (
   parameters: Partial<RunParameters>,
 ): RunRequirements => {
   const { faults, nodes } = resolveFileNames(parameters, target.catalog)
-  return { target, ...omitUndefined({ faults: faults?.map(toFaultName), nodes }) }
+  const names = faults && parseFaults(faults, target.catalog.faults).map(({ name }) => name)
+  return { target, ...omitUndefined({ faults: names, nodes }) }
 }
 
 /**

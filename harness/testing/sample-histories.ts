@@ -119,7 +119,7 @@ const records: readonly FaultRecord[] = [
 /** A run in which the nemesis records everything that can go wrong. */
 export const historyWithAllNemesisEvents: readonly unknown[] = [
   ...sequence('write 1', 'read => 1'),
-  ...records.map((value) => ({ type: 'ok', process: 'nemesis', f: 'bitflip', value })),
+  ...records.map((value) => ({ type: 'ok', process: 'nemesis', f: 'damage:bitflip', value })),
   ...observations.map((value) => ({ type: 'info', process: 'nemesis', f: 'observe', value })),
 ]
 

@@ -175,7 +175,7 @@ const findStart = (run: RecordedRun, sync: Moment, syncs: readonly Moment[]) => 
   return { at: Math.max(0, at) }
 }
 
-/** The plans of `crash-at-call` that cut the power at the end of a sync. */
+/** The plans of `syscall:crash` that cut the power at the end of a sync. */
 export const listSyncCrashPoints = (run: RecordedRun) =>
   listPoints(
     run,
@@ -211,7 +211,7 @@ const AFTER_ERROR_S = 0.5
 /** How many of the writes before one sync are failed in turn. */
 const MAX_FAILED_WRITES = 3
 
-/** The plans of `error-at-call`. They fail each distinct sync, and the writes that it would have made durable. */
+/** The plans of `syscall:error`. They fail each distinct sync, and the writes that it would have made durable. */
 export const listErrorPoints = (run: RecordedRun) => {
   const all = run.events.filter((event) => event.type === 'sync')
   const moments = listMoments(run)

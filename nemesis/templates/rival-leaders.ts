@@ -78,7 +78,7 @@ export default defineTemplate({
         {
           at: quiet + AFTER_S,
           for: alone + apart,
-          fault: 'rival-changes',
+          fault: 'membership:rival-changes',
           plan: { changes, periodMs: 20 },
         },
         ...(isOdd ? [removal] : []),

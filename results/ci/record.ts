@@ -6,7 +6,8 @@
 import { z } from 'zod'
 import { readJson } from '../archive/read-json.ts'
 import { reasonSchema } from '../archive/verdict.ts'
-import { backendNames, upgradeStoredRun } from '../backends.ts'
+import { upgradeStoredRun } from '../aliases.ts'
+import { backendNames } from '../backends.ts'
 import {
   type Conclusion,
   conclusionFromReason,

@@ -83,7 +83,7 @@ test('every report says that no fault was active, and when the last one ended', 
 
 test('every report names the request that the last fault has hit, even if that fault has ended', () => {
   const evidence = { held: true, summary: 'lost the request "COMMIT"' }
-  const lost = fault(2, 4, 0, 'lose-request').map((event) => ({
+  const lost = fault(2, 4, 0, 'request:lose').map((event) => ({
     ...event,
     value: { ...(event.value as object), planned: { request: 'COMMIT' }, evidence },
   }))

@@ -18,7 +18,7 @@ const tests = Object.keys(files).filter((file) => file.endsWith('.test.ts'))
 test.each([
   ['checkers/core.ts', ['set', 'cli', 'package']],
   ['checkers/set.test.ts', ['set']],
-  ['nemesis/kill.ts', ['cli', 'package']],
+  ['nemesis/process/kill.ts', ['cli', 'package']],
   ['harness/supervisor/jails.c', ['build', 'cli', 'package']],
   ['harness/testing/command.ts', ['cli']],
   ['docs/index.md', ['guide']],

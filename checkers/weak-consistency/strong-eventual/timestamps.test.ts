@@ -73,8 +73,8 @@ test.each([
 test.each([
   ['wipe', 'deletes-data', ['n1']],
   ['wipe', 'deletes-data', []],
-  ['bitflip', 'damages-data', ['n1']],
-  ['replace', 'may-end-any-node', ['n2']],
+  ['damage:bitflip', 'damages-data', ['n1']],
+  ['membership:replace', 'may-end-any-node', ['n2']],
 ])('a node may forget its timestamps after %s (%s) on %j', (f, harm, targets) => {
   expect(findTypes([...first, second[0], ...fault(f, harm, targets), second[1]])).toEqual([])
   expect(findTypes([...first, ...second, ...fault(f, harm, targets)])).toHaveLength(1)

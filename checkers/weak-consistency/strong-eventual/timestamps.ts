@@ -114,13 +114,11 @@ const findNodeReversals = (
   return found
 }
 
-/** These faults may remove any node from the cluster, and bring it back with an empty disk. */
-const MEMBERSHIP_FAULTS = ['grow', 'shrink', 'replace', 'rival-changes']
-
 /** Returns a function that gives the time of the first fault that may have removed data from a node, or Infinity. */
 export const findDataLossTimes = (history: History): ((node: string) => number) => {
   const losses = readEpisodes(history).flatMap((episode) => {
-    if (MEMBERSHIP_FAULTS.includes(episode.fault)) return [{ ...episode, targets: [] }]
+    // A change of members may bring any node back with an empty disk. A wrong clock only ends it.
+    if (episode.harm === 'may-end-any-node' && !episode.fault.startsWith('clock-')) return [{ ...episode, targets: [] }]
     return isHarmfulToData(episode) ? [episode] : []
   })
   // An injection that is still running or failed halfway records no targets, so it may have hit any node.

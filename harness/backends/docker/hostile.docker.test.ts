@@ -109,9 +109,9 @@ type Fields = Readonly<Record<string, Json>>
 /** Overrides for the generated plans, one per test. They aim the faults at the node's traps, and keep waits short. */
 const variants: Readonly<Record<string, readonly Fields[]>> = {
   bitflip: [{ glob: '**/wal', flips: 100 }, { glob: 'sparse' }],
-  'copy-chunk': [{ glob: '**/wal', chunks: 10, bytes: 64 }],
+  'damage:copy-chunk': [{ glob: '**/wal', chunks: 10, bytes: 64 }],
   truncate: [{ glob: '**/*', files: 20, bytes: 16 }],
-  'snapshot-restore': [{ ageMs: 50 }],
+  'damage:snapshot-restore': [{ ageMs: 50 }],
   'crash-loop': [{ periodMs: 300 }],
   cpu: [{ share: 0.3 }],
   memory: [{ kind: 'oom' }, { kind: 'pressure', spareMb: 16 }],
@@ -169,7 +169,7 @@ const injectAndObserve = async (cluster: RunningCluster, fault: Fault, plan: Jso
 }
 
 /** Two faults suffice for plain volumes, which differ only in the jail's mounts and in the throttled device. */
-const onPlainVolume = episodes.filter(({ name }) => ['truncate', 'disk-slow'].includes(name))
+const onPlainVolume = episodes.filter(({ name }) => ['damage:truncate', 'disk-slow'].includes(name))
 
 describe.each([
   ['a plain volume', onPlainVolume],

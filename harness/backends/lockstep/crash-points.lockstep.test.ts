@@ -4,9 +4,9 @@ import { cpSync, existsSync, mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import crashAtCall from '../../../nemesis/crash-at-call.ts'
-import errorAtCall from '../../../nemesis/error-at-call.ts'
-import loseUnsynced from '../../../nemesis/lose-unsynced.ts'
+import crashAtCall from '../../../nemesis/process/syscall/crash.ts'
+import errorAtCall from '../../../nemesis/process/syscall/error.ts'
+import loseUnsynced from '../../../nemesis/disk/lose-unsynced.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import { withTempFolder } from '../../base/temp-folder.ts'
 import type { Job } from '../../executor/executor.ts'
@@ -69,7 +69,7 @@ const run = (mode: string, episodes: PlannedEpisode[], job: Partial<Job> = {}) =
 const tryAll = async (mode: string, before: PlannedEpisode[] = []) => {
   const { recording } = await run(mode, before)
   const recorded = { ...recording!, topology, fromS: before.at(-1)?.at ?? 0, untilS: UNTIL_S }
-  const faults = { 'crash-at-call': crashAtCall, 'lose-unsynced': loseUnsynced }
+  const faults = { 'syscall:crash': crashAtCall, 'lose-unsynced': loseUnsynced }
   const results = []
   for (const [fault, { listPoints }] of Object.entries(faults))
     for (const { at, for: length, plan, rank } of listPoints!(recorded)) {
@@ -111,7 +111,7 @@ test('a write that no sync follows is lost after its answer', async () => {
 })
 
 test.each([
-  ['crash-at-call', { targets: 'all', call: 'sync-end', nth: 1, losesUnsynced: true, keeps: {} }],
+  ['syscall:crash', { targets: 'all', call: 'sync-end', nth: 1, losesUnsynced: true, keeps: {} }],
   ['lose-unsynced', { targets: 'all', keeps: {} }],
 ])('a second power failure hits the recovery after %s', async (fault, plan) => {
   const first = [{ at: 0.29, for: 0.2, fault, plan }]
@@ -131,7 +131,7 @@ test.each([
   for (const { at, for: length, plan } of points)
     results.push({
       plan,
-      ...(await run(mode, [{ at, for: length, fault: 'error-at-call', plan }])),
+      ...(await run(mode, [{ at, for: length, fault: 'syscall:error', plan }])),
     })
   expect(results.map(({ plan, outcome }) => [plan.call, outcome])).toEqual(
     ['write', 'fsync'].map((call) => [
@@ -143,7 +143,7 @@ test.each([
 
 test('a state whose sync never comes has no effect', async () => {
   const plan = { targets: 'all', call: 'sync-end', nth: 99, losesUnsynced: true, keeps: {} }
-  const { history } = await run('correct', [{ at: 0.2, for: 0.2, fault: 'crash-at-call', plan }])
+  const { history } = await run('correct', [{ at: 0.2, for: 0.2, fault: 'syscall:crash', plan }])
   expect(history).toContain('had no effect')
 })
 

@@ -22,7 +22,7 @@ const run = async (mode: 'correct' | 'broken', words: string) => {
 test('a program that syncs before it answers survives every fault, even if it exits after a disk error', async () => {
   const faults = [
     ...['lose-unsynced', 'disk-full', 'disk-slow', 'disk-stall', 'disk-error'],
-    ...['crash-at-call', 'hold-thread', 'clock-jump', 'clock-drift', 'clock-strobe'],
+    ...['syscall:crash', 'syscall:hold', 'clock-jump', 'clock-drift', 'clock-strobe'],
   ]
   const output = await run(
     'correct',
@@ -35,14 +35,14 @@ test('a program that syncs before it answers survives every fault, even if it ex
 
 test('a crash at an fsync exposes a program that answers before it syncs', async () => {
   const plan = { targets: 'all', call: 'fsync', nth: 2, losesUnsynced: true }
-  const episodes = [1, 2, 3, 4, 5].map((at) => ({ at, for: 0.6, fault: 'crash-at-call', plan }))
+  const episodes = [1, 2, 3, 4, 5].map((at) => ({ at, for: 0.6, fault: 'syscall:crash', plan }))
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes }))
   expect(await run('broken', '--time-limit 7 --plan plan.json')).toMatch(/^1 VIOLATION/)
 })
 
 test('a run in which a crash at a system call never fired is unknown', async () => {
   const plan = { targets: 'all', call: 'fsync', nth: 1000 }
-  const episodes = [{ at: 1, for: 0.6, fault: 'crash-at-call', plan }]
+  const episodes = [{ at: 1, for: 0.6, fault: 'syscall:crash', plan }]
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify({ episodes }))
   expect(await run('correct', '--time-limit 7 --plan plan.json --json')).toMatch(
     /^2 .*"fault-without-effect"/,
@@ -77,7 +77,7 @@ test('a trigger on unsynced writes is refused for a program', async () => {
   )
 })
 
-test.each(['disk-full', 'clock-jump', 'hold-thread'])(
+test.each(['disk-full', 'clock-jump', 'syscall:hold'])(
   'a program in real time refuses %s in one line',
   async (fault) => {
     expect(await run('correct', `--backend programs --faults ${fault}`)).toMatch(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { keepsMajority } from '../../../nemesis/shared/membership.ts'
+import { keepsMajority } from '../../../nemesis/cluster/membership/membership.ts'
 import { realClock } from '../../base/clock.ts'
 import type { MemberList } from '../../plugin/capabilities/membership.ts'
 import type { ClusterNode } from '../../plugin/members.ts'

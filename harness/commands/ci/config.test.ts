@@ -36,9 +36,9 @@ const casesIn = async (config: object) =>
 describe('a configuration', () => {
   test('moves an entry to the backend that its plan needs, and says so', async () => {
     const episode = { at: 1, for: 1, fault: 'kill', plan: { targets: 'all' } }
-    const { plan } = catalog.faults.get('crash-at-call')!
+    const { plan } = catalog.faults.get('syscall:crash')!
     const topology = buildTopology(catalog.systems.get('etcd')!, 5)
-    const crash = { ...episode, fault: 'crash-at-call', plan: plan(topology, random(1), 0) }
+    const crash = { ...episode, fault: 'syscall:crash', plan: plan(topology, random(1), 0) }
     file('kill.json', JSON.stringify({ episodes: [episode] }))
     file('crash.json', JSON.stringify({ episodes: [crash] }))
     const cases = await casesIn({

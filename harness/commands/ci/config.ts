@@ -7,7 +7,7 @@
 import { z } from 'zod'
 import type { OptionDeclaration } from '../../../checkers/core/options.ts'
 import { parseOption } from '../../../checkers/core/options.ts'
-import { renameClusterField } from '../../../results/backends.ts'
+import { resolveBackendAlias } from '../../../results/aliases.ts'
 import {
   type EntryName,
   MAX_SEED,
@@ -198,7 +198,7 @@ export const readConfig = (source: string, found: unknown): CiConfig =>
 /** Lets entries keep the former name of `backend`. */
 const renameInEntries = (found: unknown): unknown => {
   const { runs } = Object(found)
-  return Array.isArray(runs) ? { ...Object(found), runs: runs.map(renameClusterField) } : found
+  return Array.isArray(runs) ? { ...Object(found), runs: runs.map(resolveBackendAlias) } : found
 }
 
 /**
@@ -212,7 +212,7 @@ export const parseSettings = <T>(
   found: unknown,
   fieldsAt: (place: readonly PropertyKey[]) => object,
 ): T => {
-  const result = schema.safeParse(renameClusterField(found))
+  const result = schema.safeParse(resolveBackendAlias(found))
   if (result.success) return result.data
   const unknown = unknownKey(result.error.issues, [])
   if (unknown === undefined) throw new UsageError(`${source}: ${formatFirstIssue(result.error)}`)

@@ -40,7 +40,7 @@ export interface FaultPlans {
     readonly periodMs: number
   }
   /** Overwrites parts of data files with other parts of the same file. */
-  readonly 'copy-chunk': {
+  readonly 'damage:copy-chunk': {
     readonly targets: Targets
     readonly glob?: string
     readonly seed: number
@@ -65,7 +65,7 @@ export interface FaultPlans {
         readonly share: number
       }
   /** Kills nodes just before their n-th write, fsync or send (only --backend lockstep). */
-  readonly 'crash-at-call': {
+  readonly 'syscall:crash': {
     readonly targets: Targets
     readonly call: 'write' | 'fsync' | 'send' | 'any' | 'sync-end'
     readonly nth: number
@@ -80,14 +80,14 @@ export interface FaultPlans {
     readonly periodMs?: number
   }
   /** Holds the answer to one chosen request until the episode ends (only --backend lockstep). */
-  readonly 'delay-answer': {
+  readonly 'request:delay-answer': {
     readonly from?: string
     readonly to?: string
     readonly request?: string
     readonly nth?: number
   }
   /** Holds one chosen request until the episode ends (only --backend lockstep). */
-  readonly 'delay-request': {
+  readonly 'request:delay': {
     readonly from?: string
     readonly to?: string
     readonly request?: string
@@ -121,7 +121,7 @@ export interface FaultPlans {
     readonly percent?: number
   }
   /** Fails a node’s n-th write (ENOSPC) or sync (EIO), once (only --backend lockstep). */
-  readonly 'error-at-call': {
+  readonly 'syscall:error': {
     readonly targets: Targets
     readonly call: 'write' | 'fsync'
     readonly nth: number
@@ -137,20 +137,20 @@ export interface FaultPlans {
     readonly force?: true
   }
   /** Resets the clients’ connections when a node sends one chosen request (only --backend lockstep). */
-  readonly 'hang-up': {
+  readonly 'request:hang-up': {
     readonly from?: string
     readonly to?: string
     readonly request?: string
     readonly nth?: number
   }
   /** Holds the thread that makes a node’s n-th system call (only --backend lockstep). */
-  readonly 'hold-thread': {
+  readonly 'syscall:hold': {
     readonly targets: Targets
     readonly call: 'write' | 'fsync' | 'send' | 'any'
     readonly nth: number
   }
   /** Kills the sender or the receiver of one chosen request (only --backend lockstep). */
-  readonly 'kill-at-request': {
+  readonly 'request:kill': {
     readonly from?: string
     readonly to?: string
     readonly request?: string
@@ -163,14 +163,14 @@ export interface FaultPlans {
     readonly targets: Targets
   }
   /** Drops the answer to one chosen request and resets its connection (only --backend lockstep). */
-  readonly 'lose-answer': {
+  readonly 'request:lose-answer': {
     readonly from?: string
     readonly to?: string
     readonly request?: string
     readonly nth?: number
   }
   /** Drops one chosen request and resets its connection (only --backend lockstep). */
-  readonly 'lose-request': {
+  readonly 'request:lose': {
     readonly from?: string
     readonly to?: string
     readonly request?: string
@@ -279,7 +279,7 @@ export interface FaultPlans {
     readonly by?: 'stop' | 'kill'
   }
   /** Requests conflicting membership changes from several nodes at the same time. */
-  readonly 'rival-changes': {
+  readonly 'membership:rival-changes': {
     readonly changes: readonly {
       readonly via: readonly string[]
       readonly remove: string
@@ -299,7 +299,7 @@ export interface FaultPlans {
     readonly distribution?: 'uniform' | 'normal' | 'pareto'
   }
   /** Restores the data of nodes from an older snapshot. */
-  readonly 'snapshot-restore': {
+  readonly 'damage:snapshot-restore': {
     readonly targets: Targets
     readonly ageMs: number
     readonly force?: true

@@ -1,7 +1,6 @@
 /** Injects and heals faults on request from the user's code, with the same `EpisodeRunner` that runs scheduled faults. */
 
 import type { Json } from '../../../checkers/shared/fault-events.ts'
-import { resolveFaultAlias } from '../../../results/run-parameters.ts'
 import type { PlannedEpisode } from '../../../results/schedule.ts'
 import type { PlannedFault } from '../../backends/docker/attached-limits.ts'
 import { realClock } from '../../base/clock.ts'
@@ -12,7 +11,7 @@ import { Recorder } from '../../base/recorder.ts'
 import type { Fault } from '../../plugin/fault.ts'
 import { checkPlan } from '../../run/schedule/check.ts'
 import { type ActiveEpisode, EpisodeRunner, healAll } from '../../run/schedule/performer.ts'
-import { applyShortForm, isShortForm, toFaultName } from '../../run/schedule/short-form.ts'
+import { applyShortForm, parseFaults } from '../../run/schedule/short-form.ts'
 import type { InjectionResult } from './messages.ts'
 import type { OpenCluster } from './open.ts'
 import type { HealEvidence } from './types.ts'
@@ -46,13 +45,15 @@ export class ManualFaults {
 
   async inject(asked: string, given: Json): Promise<InjectionResult> {
     const { cluster, active } = this
-    const text = resolveFaultAlias(asked)
-    const name = toFaultName(text)
-    const fault = applyShortForm(text, cluster.faults, cluster.topology)
-    if (isShortForm(text) && given != null)
-      throw new UsageError(`${text}: expected either a short form or a plan, found both`)
+    const choices = parseFaults([asked], cluster.faults)
+    const kinds = choices.map(({ name }) => name).join(', ')
+    if (choices.length > 1) throw new UsageError(`${asked}: expected one kind: ${kinds}`)
+    const { name, parts } = choices[0]!
+    const fault = applyShortForm({ name, parts }, cluster.faults, cluster.topology)
+    if (parts.length > 0 && given != null)
+      throw new UsageError(`${asked}: expected either a short form or a plan, found both`)
     const chance = random(cluster.seed).fork(`plan ${this.episodes.length}`)
-    const wanted = isShortForm(text) ? fault.plan(cluster.topology, chance, 0) : given
+    const wanted = parts.length > 0 ? fault.plan(cluster.topology, chance, 0) : given
     const plan = checkPlan(name, { fault: name, plan: wanted }, cluster)
     const needs = [...fault.needs, ...(fault.needsFor?.(plan) ?? [])]
     const planned = { ...fault, name, needs }

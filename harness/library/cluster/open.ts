@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { z } from 'zod'
 import { omitUndefined } from '../../../results/defined.ts'
-import { resolveFaultAlias } from '../../../results/run-parameters.ts'
+import { parseFaults } from '../../run/schedule/short-form.ts'
 import { composeSystem, type UserSystem } from '../../../results/user-system.ts'
 import type { ClusterRequest, RunningCluster } from '../../backends/cluster.ts'
 import { READY_MS } from '../../backends/cluster.ts'
@@ -89,9 +89,7 @@ export const startOwnedCluster = async (
   )
   const topology = buildTopology(system, nodes, version)
   const texts = Object.entries(asked.options).map(([name, value]) => [name, String(value)])
-  const needs = asked.faults
-    .map(resolveFaultAlias)
-    .map((name) => [name, requirePlugIn('fault', catalog.faults, name).needs] as const)
+  const needs = parseFaults(asked.faults, catalog.faults).map(({ name }) => [name, catalog.faults.get(name)!.needs] as const)
   const running: RunningCluster = await dockerCluster.up({
     ...context,
     runId: makeId(spec.system),

@@ -4,7 +4,7 @@
  */
 
 import type { z } from 'zod'
-import { resolveFaultAlias } from '../../../results/run-parameters.ts'
+import { resolveFaultAlias } from '../../../results/aliases.ts'
 import type { PlannedEpisode, QuietWindow, Schedule, Trigger } from '../../../results/schedule.ts'
 import { UsageError } from '../../base/errors.ts'
 import { runAllValidations, UsageErrors } from '../../base/input-errors.ts'
@@ -45,7 +45,7 @@ export const checkSchedule = (
   schedule: Schedule,
   context: ScheduleContext,
 ): Schedule => {
-  const planned = schedule.episodes.map((one) => ({ ...one, fault: resolveFaultAlias(one.fault) }))
+  const planned = schedule.episodes.map((one) => ({ ...one, fault: resolveFaultAlias(one.fault, context.faults) }))
   const episodes: PlannedEpisode[] = []
   const checkEpisode = (episode: PlannedEpisode, place: number): readonly (() => unknown)[] => {
     const where = `${source}: episodes.${place}`

@@ -1,12 +1,13 @@
 /**
- * The short form of a fault: `FAULT[:WHERE][:SETTING]…`, such as `slow:api-db:100ms`, `kill:worker` or `loss:percent=30`.
+ * The short form of a fault: `FAULT[:KIND][:WHERE][:SETTING]…`, such as `slow:api-db:100ms`, `damage:bitflip:n1` or `loss:percent=30`.
  * `WHERE` is a target, a link `A-B`, or one direction of it, `A-to-B`. A setting without a name is the fault's main one.
  */
 import type { Json } from '../../../checkers/shared/fault-events.ts'
+import { resolveFaultAlias } from '../../../results/aliases.ts'
 import { type Catalog, requirePlugIn } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { random } from '../../base/random.ts'
-import { formatDidYouMean } from '../../base/suggestion.ts'
+import { findClosestName, formatDidYouMean } from '../../base/suggestion.ts'
 import { CLIENTS } from '../../plugin/capabilities/traffic.ts'
 import type { Fault, FaultPlace } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
@@ -15,9 +16,38 @@ import { listEndpoints, unknownEndpoints } from './targets.ts'
 
 type Fields = Readonly<Record<string, Json>>
 
-export const toFaultName = (text: string): string => text.split(':')[0]!
+/** A fault that the user has asked for. */
+export interface FaultChoice {
+  /** Its name in the catalog. */
+  readonly name: string
+  /** The place and the settings; empty if the user gave only the name. */
+  readonly parts: readonly string[]
+}
 
-export const isShortForm = (text: string): boolean => text.includes(':')
+/**
+ * Parses the names and short forms that a user has written. A family without a kind stands for all its kinds.
+ * @throws UsageError for an unknown fault or kind
+ */
+export const parseFaults = (
+  texts: readonly string[],
+  faults: Catalog['faults'],
+): readonly FaultChoice[] =>
+  texts.flatMap((text) => {
+    const [name = '', ...parts] = resolveFaultAlias(text, faults).split(':')
+    const [kind = '', ...rest] = parts
+    if (faults.has(`${name}:${kind}`)) return [{ name: `${name}:${kind}`, parts: rest }]
+    const kinds = [...faults.keys()].filter((one) => one.startsWith(`${name}:`))
+    if (faults.has(name) || kinds.length === 0) {
+      requirePlugIn('fault', faults, name)
+      return [{ name, parts }]
+    }
+    const bare = kinds.map((one) => one.slice(name.length + 1))
+    if (kind !== '' && findClosestName(kind, bare) !== undefined)
+      throw new UsageError(`fault ${text}: unknown kind "${kind}"${formatDidYouMean(kind, bare)}`)
+    return kinds.map((one) => ({ name: one, parts }))
+  })
+
+export const formatFault = ({ name, parts }: FaultChoice): string => [name, ...parts].join(':')
 
 const QUANTITY = /^(-?[\d.]+)(ms|s|%)?$/
 
@@ -70,14 +100,15 @@ const describePlace = (fault: Fault, where: FaultPlace, topology: Topology, plac
  * @throws UsageError that begins with the short form
  */
 export const applyShortForm = (
-  text: string,
+  choice: FaultChoice,
   faults: Catalog['faults'],
   topology: Topology,
 ): Fault => {
-  const [name = '', ...parts] = text.split(':')
-  const fault = requirePlugIn('fault', faults, name)
+  const { name } = choice
+  const parts = [...choice.parts]
+  const fault = faults.get(name)!
   if (parts.length === 0) return fault
-  const place = `fault ${text}`
+  const place = `fault ${formatFault(choice)}`
   const example: Fields = Object(fault.plan(topology, random(0), 0))
   const isPlace = !QUANTITY.test(parts[0]!) && !parts[0]!.includes('=')
   const where =

@@ -23,7 +23,6 @@ import type { Topology } from '../../plugin/topology.ts'
 import { findClaim, findDefaultWorkload, supportedWorkloads } from '../../run/choose-workload.ts'
 import { planRun, SIMULATED_PROGRESS_MS } from '../../run/plan.ts'
 import { hasPossiblePlan } from '../../run/schedule/generate.ts'
-import { isShortForm } from '../../run/schedule/short-form.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { generateEventSchedule } from './event-schedules.ts'
 import {
@@ -48,6 +47,8 @@ export interface Hunt
   readonly planFile?: string
   /** The abilities that the backend offers to faults; absent: those of the simulation. */
   readonly abilities?: readonly string[]
+  /** All of `faults` as the user wrote them, if one of them has a place or a setting. */
+  readonly shortForms?: readonly string[]
   /** The faults that the hunt must not draw. */
   readonly withoutFaults?: readonly string[]
   /** Set if faults are to aim at a leader that the system does not report (`knowledge.ts`). */
@@ -106,17 +107,12 @@ const hasAll = (system: System, needs: readonly string[]): boolean =>
   system.membership !== undefined
 
 /** Whether the user has specified the schedule with a plan, a template, a fault interval or short forms, as for a single test. */
-export const hasUserSchedule = ({
-  planFile,
-  template,
-  faultIntervalS,
-  faults = [],
-}: Hunt): boolean =>
-  (planFile ?? template ?? faultIntervalS) !== undefined || faults.some(isShortForm)
+export const hasUserSchedule = (hunt: Hunt): boolean =>
+  (hunt.planFile ?? hunt.template ?? hunt.faultIntervalS ?? hunt.shortForms) !== undefined
 
 /** Plans the run of a seed. @throws UsageError if the hunt is impossible */
 export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord => {
-  const { abilities: _, faults: __, infersLeader: ___, withoutFaults: ____, ...given } = hunt
+  const { abilities, faults: names, shortForms, infersLeader, withoutFaults, ...given } = hunt
   const { faults, ...configuration } = drawConfiguration(hunt, seed, catalog)
   const { nodes, workload } = configuration
   const chance = random(seed).fork('hunt')
@@ -124,7 +120,7 @@ export const drawRun = (hunt: Hunt, seed: number, catalog: Catalog): RunRecord =
   const quietS = hunt.quietTimeS ?? quietTime(hunt, options, workload, catalog)
   const timeLimitS = hunt.quietTimeS === undefined ? hunt.timeLimitS + quietS : hunt.timeLimitS
   const schedule = hasUserSchedule(hunt)
-    ? { quietTimeS: quietS, faults: hunt.faults ?? (hunt.faultIntervalS ? faults : []) }
+    ? { quietTimeS: quietS, faults: shortForms ?? names ?? (hunt.faultIntervalS ? faults : []) }
     : drawFaults({ ...hunt, timeLimitS: timeLimitS - quietS }, { nodes, faults, seed }, catalog)
   return planRun(
     {

@@ -12,7 +12,7 @@ import { roundSeconds } from '../../run/schedule/times.ts'
 import { planOneOf, type ScenarioRequest } from './scenarios.ts'
 
 /** The faults that act at once, and that may overlap with each other at any moment. */
-const STRIKES = ['kill', 'lose-unsynced', 'crash-at-call', 'pause', 'partition']
+const STRIKES = ['kill', 'lose-unsynced', 'syscall:crash', 'pause', 'partition']
 /** Another node may log the line this time, so this many nodes each get a trigger. */
 const MAX_WATCHED_NODES = 3
 

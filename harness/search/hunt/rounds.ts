@@ -35,7 +35,7 @@ const onEach = (faults: readonly string[], role: Role): readonly Strike[] =>
 const ISOLATION: Strike = { fault: 'partition', role: 'leader' }
 /** These deliver messages late, or lose them in one direction. */
 const OTHER_CUTS = [{ hold: true }, { shape: 'mute' }, { shape: 'deaf' }]
-const RESTARTS = ['kill', 'lose-unsynced', 'crash-at-call']
+const RESTARTS = ['kill', 'lose-unsynced', 'syscall:crash']
 
 /** Each of these lists has an entry as often as it is to be drawn. */
 const OPENINGS: readonly Strike[] = [

@@ -174,7 +174,7 @@ const generateStalledCrashRound = (
   start: number,
 ): readonly PlannedEpisode[] => {
   const crashed = start + randomBetween(request.random, 0.3, 0.8)
-  const hold = { fault: 'hold-thread', plan: { targets: 'all', call: 'fsync', nth: 1 } }
+  const hold = { fault: 'syscall:hold', plan: { targets: 'all', call: 'fsync', nth: 1 } }
   // A stalled disk is flushed when it is healed, so a power failure could lose no more than a kill.
   const [stall, crash] = isEpisodePossible(hold, request)
     ? [hold, 'lose-unsynced']

@@ -20,7 +20,6 @@ import {
   type RunResult,
 } from '../../executor/executor.ts'
 import { type CombinedConclusion, OutcomeTally } from '../../judge/conclusions.ts'
-import { toFaultName } from '../../run/schedule/short-form.ts'
 import type { UnitCoverage } from '../sweep/agenda.ts'
 import type { RoundsRequest } from './rounds.ts'
 
@@ -186,7 +185,7 @@ export class Search {
           message: 'the search ended before its first fault; try a longer --budget',
         },
       ]
-    const asked = new Set(this.options.hunt?.faults?.map(toFaultName))
+    const asked = new Set(this.options.hunt?.faults)
     const idle = [...asked].filter((name) => !this.effectiveFaults.has(name))
     if (idle.length === 0 || counts.valid === 0 || counts.violation > 0) return []
     if (this.effectiveFaults.size > 0 && runs < RUNS_FOR_ALL_FAULTS) return []

@@ -106,7 +106,7 @@ test.each([
     const series = Array.from({ length: 40 }, (_, nth) => ({
       at: nth / 10,
       for: 0.001,
-      fault: 'lose-answer',
+      fault: 'request:lose-answer',
       plan: { request: `request ${nth}` },
     }))
     const toViolation = (run: RunRecord) => {

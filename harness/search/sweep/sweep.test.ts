@@ -31,7 +31,7 @@ const describeFaults = ({ schedule }: RunRecord): string =>
 /** The worker polls once. Each call reads and writes, and the worker retries a write whose answer was lost. */
 const record = (run: RunRecord): Recording => {
   const calls = run.schedule.calls ?? SAMPLE
-  const retries = describeFaults(run).startsWith('lose-answer WRITE')
+  const retries = describeFaults(run).startsWith('request:lose-answer WRITE')
   const sent = [
     ...calls.flatMap(({ at }) =>
       ['READ', 'WRITE', ...(retries ? ['RETRY'] : [])].map((words, nth) => ({
@@ -66,11 +66,11 @@ const search = (faults: readonly string[], takesEffect = (_: RunRecord) => true,
 }
 
 test('each distinct request is lost once, the last one of a call first, and background work last', () => {
-  const { runs, lines } = search(['lose-request'])
+  const { runs, lines } = search(['request:lose'])
   expect(runs.map(describeFaults)).toEqual([
-    'lose-request WRITE',
-    'lose-request READ',
-    'lose-request POLL',
+    'request:lose WRITE',
+    'request:lose READ',
+    'request:lose POLL',
   ])
   // The second call replaces the first, so it has more to lose.
   expect(runs.map(({ schedule }) => schedule.calls!.length).slice(0, 2)).toEqual([2, 2])
@@ -78,18 +78,18 @@ test('each distinct request is lost once, the last one of a call first, and back
 })
 
 test('a request that only a fault reveals gets a second fault', () => {
-  const faults = search(['lose-answer']).runs.map(describeFaults)
+  const faults = search(['request:lose-answer']).runs.map(describeFaults)
   expect(faults.filter((one) => one.includes('+'))).toEqual([
-    'lose-answer WRITE + lose-answer RETRY',
+    'request:lose-answer WRITE + request:lose-answer RETRY',
   ])
 })
 
 test('a second call runs while the first one waits for each of its answers', () => {
-  const pairs = search(['delay-answer']).runs.filter(
+  const pairs = search(['request:delay-answer']).runs.filter(
     ({ schedule }) => new Set(schedule.calls!.map(({ thread }) => thread)).size === 2,
   )
   expect(pairs.map(describeFaults)).toEqual(
-    expect.arrayContaining(['delay-answer READ', 'delay-answer WRITE']),
+    expect.arrayContaining(['request:delay-answer READ', 'request:delay-answer WRITE']),
   )
   for (const {
     schedule: {
@@ -103,7 +103,7 @@ test('a second call runs while the first one waits for each of its answers', () 
 })
 
 test('a worker restarts while a request of a call is held, but its database does not', () => {
-  const restarts = search(['delay-request', 'kill']).runs.filter(({ schedule }) =>
+  const restarts = search(['request:delay', 'kill']).runs.filter(({ schedule }) =>
     schedule.episodes.some(({ fault }) => fault === 'kill'),
   )
   expect(restarts.map(({ schedule }) => schedule.episodes.map(({ plan }) => plan))).toMatchObject([
@@ -121,7 +121,7 @@ test('a second call runs while the database holds the sync of the first', () => 
     const syncs = calls.map(({ at }) => ({ ...sync, at: at + 0.0022 }))
     return { calls, events: [...events, ...syncs].toSorted((a, b) => a.at - b.at) }
   }
-  const { runs, lines } = search(['hold-thread'], undefined, see)
+  const { runs, lines } = search(['syscall:hold'], undefined, see)
   expect(runs[0]!.schedule).toMatchObject({
     calls: { length: 2 },
     episodes: [{ plan: { targets: ['p1'], call: 'fsync', nth: 1 } }],
@@ -130,7 +130,7 @@ test('a second call runs while the database holds the sync of the first', () => 
 })
 
 test('a run whose fault had no effect covers nothing', () => {
-  const { lines } = search(['lose-request'], (run) => !describeFaults(run).includes('READ'))
+  const { lines } = search(['request:lose'], (run) => !describeFaults(run).includes('READ'))
   expect(lines).toEqual(['  3 kinds of requests: 2 lost; 1 run left'])
 })
 
@@ -140,8 +140,8 @@ test('an order whose second call the workload refuses does not count as tried', 
     if (run.schedule.episodes.length === 0 || calls.length !== 2) return { calls, events }
     return { events, calls: [calls[0]!, { ...calls[1]!, outcome: 'fail', endS: calls[1]!.at }] }
   }
-  expect(search(['delay-answer']).lines.join()).toContain('start and start')
-  expect(search(['delay-answer'], undefined, refuseRival).lines.join()).not.toContain(
+  expect(search(['request:delay-answer']).lines.join()).toContain('start and start')
+  expect(search(['request:delay-answer'], undefined, refuseRival).lines.join()).not.toContain(
     'start and start',
   )
 })
@@ -149,7 +149,7 @@ test('an order whose second call the workload refuses does not count as tried', 
 test('slowed runs draw their calls from the workload, and slow only the disks that are synced', () => {
   const sync = { type: 'sync', node: 'p1', call: 'fsync', file: 'log', changes: [], at: 1 } as const
   const withSync = (run: RunRecord) => ({ ...record(run), events: [...record(run).events, sync] })
-  const faults = ['lose-answer', 'slow', 'disk-slow']
+  const faults = ['request:lose-answer', 'slow', 'disk-slow']
   const listSlowed = (see: typeof record) =>
     search(faults, undefined, see).runs.filter(({ schedule }) => schedule.calls === undefined)
   expect(listSlowed(withSync).at(-1)!.schedule.episodes).toMatchObject([
@@ -163,9 +163,9 @@ test('slowed runs draw their calls from the workload, and slow only the disks th
 test('one busy run loses each frequent request once, and does not wait for a rare one', () => {
   const busy = Array.from({ length: 30 }, (_, nth) => ({ ...SAMPLE[0]!, at: nth / 10 }))
   const see = (run: RunRecord) => record({ ...run, schedule: { calls: busy, ...run.schedule } })
-  const { runs } = search(['lose-request'], undefined, see)
+  const { runs } = search(['request:lose'], undefined, see)
   const series = runs.filter(({ schedule }) => schedule.calls === undefined)
-  expect(series.map(describeFaults)).toEqual(['lose-request WRITE + lose-request READ'])
+  expect(series.map(describeFaults)).toEqual(['request:lose WRITE + request:lose READ'])
 })
 
 test('an unlikely way to fail begins before the likeliest one is used up', () => {
@@ -180,10 +180,10 @@ test('an unlikely way to fail begins before the likeliest one is used up', () =>
     )
     return { calls, events: copies }
   }
-  const faults = search(['lose-answer', 'hang-up'], undefined, see).runs.map(describeFaults)
-  const first = faults.findIndex((one) => one.startsWith('hang-up'))
+  const faults = search(['request:lose-answer', 'request:hang-up'], undefined, see).runs.map(describeFaults)
+  const first = faults.findIndex((one) => one.startsWith('request:hang-up'))
   expect(first).toBeGreaterThan(3)
-  expect(faults.slice(first).join()).toContain('lose-answer READ')
+  expect(faults.slice(first).join()).toContain('request:lose-answer READ')
 })
 
 test('the sample of a high rate lasts long enough to be planned', () => {
@@ -191,7 +191,7 @@ test('the sample of a high rate lasts long enough to be planned', () => {
 })
 
 test('there is no systematic search in containers, with a schedule, or with other faults', () => {
-  expect([...listSweptFaults(hunt, catalog).keys()]).toContain('lose-answer')
+  expect([...listSweptFaults(hunt, catalog).keys()]).toContain('request:lose-answer')
   for (const other of [
     { backend: 'docker' },
     { faultIntervalS: 2 },

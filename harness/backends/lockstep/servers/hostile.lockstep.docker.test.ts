@@ -93,7 +93,7 @@ test.each(['ext4', 'posix'])(
     )
     expect(new Set(injected), all).toEqual(new Set(episodes.map(({ fault }) => fault)))
     expect(injected).toEqual(
-      expect.arrayContaining(['wipe', 'disk-error', 'crash-at-call', 'clock-jump']),
+      expect.arrayContaining(['wipe', 'disk-error', 'syscall:crash', 'clock-jump']),
     )
   },
 )

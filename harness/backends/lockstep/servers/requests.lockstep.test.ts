@@ -141,8 +141,8 @@ test.for([
   [{ victim: 'sender' }, 'a at 0.5 s', "b'put one' 0.5"],
   [{ victim: 'receiver' }, 'b at 0.5 s', "b'put one' 0.5"],
   [{ victim: 'sender', heldMs: 200 }, 'a at 0.7 s', ''],
-] as const)('kill-at-request with %j kills %s', async ([plan, victim, arrived]) => {
-  const fault = (await loadCatalog()).faults.get('kill-at-request')!
+] as const)('request:kill with %j kills %s', async ([plan, victim, arrived]) => {
+  const fault = (await loadCatalog()).faults.get('request:kill')!
   const killed: string[] = []
   const { receiver } = await talk('ask(connect(), b"put one")', async (cluster) => {
     const kill = async (names: readonly string[]) =>
@@ -153,7 +153,7 @@ test.for([
       to: 'b',
       nth: 1,
     })
-    await cluster.requests.release('kill-at-request')
+    await cluster.requests.release('request:kill')
   })
   expect([killed, receiver]).toEqual([[victim], arrived])
 })

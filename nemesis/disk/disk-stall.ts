@@ -1,0 +1,28 @@
+/**
+ * Makes disk writes hang: each blocks in the kernel until the fault is healed, and then completes. Cached reads, the clock
+ * and the network still work, so the node looks healthy to its peers until it has to write. Freezing a file system flushes
+ * it first, so no data is at risk.
+ */
+import { planTargets } from '../../harness/index.ts'
+import { checkDisksHealed, findNodesByWriteOutcome } from '../shared/disks.ts'
+import { buildEvidenceFromCount, defineNodeFault, targetsOnly } from '../shared/nodes.ts'
+
+export default defineNodeFault({
+  summary: 'makes disk writes hang for a while',
+  schema: targetsOnly,
+  needs: ['processes', 'volume'],
+  harm: 'may-end-targets',
+  // `node` keeps other faults away from the same node, because a process that is blocked on its disk cannot be killed.
+  acts: 'node',
+  evidence: 'a test write hangs; after healing, it succeeds',
+  plan: (topology, random, nth) => ({ targets: planTargets(topology, random, nth, 'minority') }),
+  async inject(cluster, targets) {
+    await cluster.disks.stall(targets)
+  },
+  async observe(cluster, { targets }) {
+    const { length } = await findNodesByWriteOutcome(cluster, targets, ['waits'])
+    return buildEvidenceFromCount(length, targets, 'disks block a test write')
+  },
+  heal: async (cluster) => cluster.disks.release(),
+  healed: checkDisksHealed,
+})

@@ -1,0 +1,177 @@
+/**
+ * Shared code for the faults that act at one request between two nodes. Random faults almost never hit the one statement that
+ * matters. So random runs do not draw these faults; the systematic search puts them at each distinct request instead.
+ */
+import { z } from 'zod'
+import {
+  CLIENTS,
+  type ClusterWith,
+  type Evidence,
+  expandNames,
+  type FaultPoint,
+  type Injection,
+  listEndpoints,
+  type Member,
+  type Random,
+  type RecordedRun,
+  type RequestTrap,
+  type SentRequest,
+  type Topology,
+  unknownEndpoints,
+} from '../../../harness/index.ts'
+
+/** How long an injection waits for its request. */
+const WAIT_S = 5
+/** An episode begins at most this long before its request. Episodes that begin together share more of their runs. */
+const LEAD_S = 2
+/** A poll is another request when it finds work. But answers also vary for no reason, so only a few of them count. */
+const MAX_ANSWERS = 3
+/** A request that has come this often will probably come in another run too. */
+const MIN_REPEATS = 3
+
+/**
+ * The last requests on a link come first, because a call has done little before its first ones. So the links also take turns, and
+ * the one request to a payment provider does not wait for forty to a database.
+ */
+const RANK_PER_REQUEST = 0.01
+const MAX_RANK_OF_ORDER = 0.3
+
+const end = z.string().min(1).exactOptional()
+
+export const requestFields = {
+  /** The sender and the receiver: a node, a helper, a role, a service or `clients`. Default: any. */
+  from: end,
+  to: end,
+  /** The first words of the request, without its numbers and IDs. Default: any. */
+  request: z.string().max(220).exactOptional(),
+  /** The fault acts at the n-th such request from the start of the episode. */
+  nth: z.int().min(1).max(1_000_000).default(1),
+}
+export const requestSchema = z.strictObject(requestFields)
+export type RequestPlan = z.infer<typeof requestSchema>
+
+/** The request that the fault has hit, or null. */
+export type Hit = { readonly hit: SentRequest | null }
+
+const listEnds = (name: string | undefined, members: readonly Member[]): readonly string[] =>
+  name === undefined
+    ? [...members.map((member) => member.name), CLIENTS]
+    : expandNames([name], members)
+
+/** Waits for the request of a plan, and acts on it or on its answer. */
+export const trapRequest = async (
+  cluster: ClusterWith<'requests'>,
+  owner: string,
+  { from, to, request: prefix = '', nth }: RequestPlan,
+  how: Pick<RequestTrap, 'part' | 'action'>,
+): Promise<Injection<Hit>> => {
+  const members = listEndpoints(cluster)
+  const trap = { from: listEnds(from, members), to: listEnds(to, members), prefix, nth, ...how }
+  const hit = (await cluster.requests.trap(owner, trap, 1000 * WAIT_S)) ?? null
+  const ends = [hit?.from, hit?.to]
+  return {
+    targets: members.flatMap(({ name }) => (ends.includes(name) ? name : [])),
+    done: { hit },
+  }
+}
+
+/** @param say makes the sentence from a description of the request */
+export const describeHit = ({ hit }: Hit, say: (request: string) => string): Evidence =>
+  hit === null
+    ? { held: false, summary: `no such request came within ${WAIT_S} s` }
+    : { held: true, summary: say(`the request "${hit.words}" from ${hit.from} to ${hit.to}`) }
+
+export const sharedRequestFaultFields = {
+  isOnlyIfNamed: true,
+  evidence: 'the supervisor names the request',
+  unknownNodes: ({ from, to }: RequestPlan, topology: Topology): readonly string[] =>
+    unknownEndpoints(
+      [from, to].flatMap((name) => (name === undefined || name === CLIENTS ? [] : name)),
+      topology,
+    ),
+  plan: (_: Topology, random: Random): RequestPlan => ({ nth: random.int(1, 20) }),
+} as const
+
+/** A distinct request of a recorded run. */
+export interface DistinctRequest extends SentRequest {
+  /** When it or its answer was sent, s. */
+  readonly actsAt: number
+  /**
+   * Returns the point of an episode that acts there, and ends `lengthS` later. The ranks are those of the way to fail, and
+   * the point adds that of its place.
+   */
+  toPoint(way: string, rank: number, lengthS: number, pairRank?: number): FaultPoint<RequestPlan>
+}
+
+/** The mean time from a random moment to the next of these times. */
+const findMeanWaitS = (times: readonly number[]): number =>
+  times.slice(1).reduce((sum, time, nth) => sum + (time - times[nth]!) ** 2, 0) /
+  (2 * (times.at(-1)! - times[0]!))
+
+/** Lists the first request of each kind. Nodes of one service or role count as one. */
+export const listDistinctRequests = (
+  { events, topology, fromS, untilS }: RecordedRun,
+  part: RequestTrap['part'],
+): readonly DistinctRequest[] => {
+  const members = listEndpoints(topology)
+  const groups = new Map(members.map(({ name, service, role }) => [name, service ?? role]))
+  const answers = new Map(
+    events.flatMap((one) => (one.type === 'answer' ? [[one.number, one]] : [])),
+  )
+  // A job, such as a CronJob, is no end of a link, so a plan cannot name it.
+  const isEnd = (name: string): boolean => name === CLIENTS || groups.has(name)
+  const requests = events
+    .flatMap((one) => (one.type === 'request' && one.at > fromS && one.at < untilS ? [one] : []))
+    .filter(({ from, to }) => isEnd(from) && isEnd(to))
+  const seen = new Map<string, Set<string>>()
+  /** For each link, how many distinct requests it has. */
+  const totals = new Map<string, number>()
+  return requests.flatMap((request, index) => {
+    const [from, to] = [request.from, request.to].map((name) => groups.get(name) ?? name) as [
+      string,
+      string,
+    ]
+    const answer = answers.get(request.number)
+    const link = `${from} to ${to}`
+    const kind = `${link}: ${request.words}`
+    const place = `${kind} -> ${answer?.words ?? ''}`
+    const places = seen.get(kind) ?? new Set()
+    const actsAt = part === 'request' ? request.at : (answer?.at ?? Infinity)
+    const at = fromS + LEAD_S * Math.floor((request.at - fromS) / LEAD_S)
+    if (places.has(place) || places.size === MAX_ANSWERS || actsAt >= Math.min(untilS, at + WAIT_S))
+      return []
+    seen.set(kind, places.add(place))
+    const number = (totals.get(link) ?? 0) + 1
+    totals.set(link, number)
+    const [senders, receivers] = [listEnds(from, members), listEnds(to, members)]
+    const isAlike = (other: typeof request): boolean =>
+      senders.includes(other.from) &&
+      receivers.includes(other.to) &&
+      other.words.startsWith(request.words)
+    const nth =
+      1 + requests.slice(0, index).filter((other) => other.at > at && isAlike(other)).length
+    const plan = { from, to, request: request.words, nth }
+    const times = requests.filter(isAlike).map((one) => one.at)
+    const next = { plan: { ...plan, nth: 1 }, waitS: findMeanWaitS([fromS, ...times, untilS]) }
+    const findRank = (): number =>
+      Math.min(MAX_RANK_OF_ORDER, RANK_PER_REQUEST * (totals.get(link)! - number))
+    const toPoint: DistinctRequest['toPoint'] = (way, rank, lengthS, pairRank) => ({
+      unit: 'kind of request',
+      place,
+      // What came before the first request of a call belongs to another call.
+      family: number === 1 ? kind.replace(/ after .*/, '') : kind,
+      way,
+      rank: rank + findRank(),
+      ...(pairRank !== undefined && { pairRank: pairRank + findRank() }),
+      at,
+      for: lengthS === 0 ? actsAt - at : Math.ceil(1e4 * (actsAt - at + lengthS)) / 1e4,
+      plan,
+      ...(lengthS === 0 && times.length >= MIN_REPEATS && { next }),
+      actsAt,
+    })
+    return [{ ...request, actsAt, toPoint }]
+  })
+}
+
+/** Lengths of a delay, s: within the usual timeouts, past short timeouts and leases, and past the common 30 s. */
+export const DELAYS_S = { brief: 1, usual: 6, long: 40 } as const

@@ -1,0 +1,63 @@
+/**
+ * Other spellings, mostly those of earlier versions. Scripts, stored runs and findings may use them. The help and the docs do not, and
+ * only the code that reads input knows them.
+ */
+
+export const aliases = {
+  /** Each with the words that replace it. */
+  commands: { campaign: ['hunt', '--all'], runs: ['show'], diff: ['show'] },
+  options: { cluster: 'backend', consistency: 'promise', repeat: 'runs' },
+  backends: { lockstep: 'virtual-time' },
+  faults: {
+    'clock-skew': 'clock-jump',
+    'network-partition': 'partition',
+    bitflip: 'damage:bitflip',
+    'copy-chunk': 'damage:copy-chunk',
+    'snapshot-restore': 'damage:snapshot-restore',
+    truncate: 'damage:truncate',
+    grow: 'membership:grow',
+    replace: 'membership:replace',
+    'rival-changes': 'membership:rival-changes',
+    shrink: 'membership:shrink',
+    'delay-request': 'request:delay',
+    'delay-answer': 'request:delay-answer',
+    'hang-up': 'request:hang-up',
+    'kill-at-request': 'request:kill',
+    'lose-request': 'request:lose',
+    'lose-answer': 'request:lose-answer',
+    'crash-at-call': 'syscall:crash',
+    'error-at-call': 'syscall:error',
+    'hold-thread': 'syscall:hold',
+    downgrade: 'version:downgrade',
+    upgrade: 'version:upgrade',
+  },
+} as const
+
+export const findAlias = <T>(table: Readonly<Record<string, T>>, name: unknown): T | undefined =>
+  typeof name === 'string' && Object.hasOwn(table, name) ? table[name] : undefined
+
+/**
+ * Replaces the alias in the name or the short form of a fault: `clock-skew:n1` becomes `clock-jump:n1`.
+ * @param faults the faults of the run, whose names win over an alias
+ */
+export const resolveFaultAlias = (text: string, faults: ReadonlyMap<string, unknown>): string =>
+  text.replace(/^[^:]*/, (name) => (faults.has(name) ? name : (findAlias(aliases.faults, name) ?? name)))
+
+/** Updates the backend of settings, whose field was once called `cluster`. Returns any other value unchanged. */
+export const resolveBackendAlias = (value: unknown): unknown => {
+  if (typeof value !== 'object' || value === null) return value
+  if ('cluster' in value === 'backend' in value) return value
+  const { cluster, backend = cluster, ...rest } = value as Readonly<Record<string, unknown>>
+  const resolve = (name: unknown) => findAlias(aliases.backends, name) ?? name
+  return { ...rest, backend: Array.isArray(backend) ? backend.map(resolve) : resolve(backend) }
+}
+
+/** Updates a stored run or finding. Runs of the former virtual machine move to `docker`, which runs the same containers. */
+export const upgradeStoredRun = (value: unknown): unknown => {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  // If somebody has added `backend` to an old file, it wins over `cluster`.
+  const { cluster, machine, ...rest } = value as Readonly<Record<string, unknown>>
+  const backend = rest.backend ?? (machine === undefined ? cluster : 'vm')
+  if (backend === undefined) return rest
+  return resolveBackendAlias({ ...rest, backend: backend === 'vm' ? 'docker' : backend })
+}
