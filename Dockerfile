@@ -10,7 +10,7 @@ COPY . .
 # The image gets the files of the npm package, and the dependencies of the lock file.
 RUN npm pack --silent && mkdir /image && tar -xzf schism-*.tgz -C /image \
   && npm prune --omit=dev --omit=peer --ignore-scripts --no-audit --no-fund && mv node_modules /image/package/ \
-  && mkdir /image/supervisor && sh harness/backends/lockstep/supervisor/build.sh /image/supervisor
+  && mkdir /image/supervisor && sh harness/backends/virtual-time/supervisor/build.sh /image/supervisor
 
 FROM ${NODE_IMAGE}
 # "schism bisect" needs git.

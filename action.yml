@@ -14,7 +14,7 @@ inputs:
     description: First seed of entries that give only a number of seeds. Defaults to the value in the configuration file.
     default: ''
   backend:
-    description: docker, sim, lockstep or auto, for entries that do not say it. Defaults to the value in the configuration file.
+    description: docker, sim, virtual-time or auto, for entries that do not say it. Defaults to the value in the configuration file.
     default: ''
   cluster:
     description: The former name of `backend`.

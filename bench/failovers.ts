@@ -11,7 +11,7 @@ import { formatTable, readChildrenCpuS } from './measure.ts'
 
 const RUNS = 8
 const ETCD_S = 4
-const ETCD = `test etcd --backend lockstep --nodes 3 -w register --faults none --time-limit ${ETCD_S} --seed 1`
+const ETCD = `test etcd --backend virtual-time --nodes 3 -w register --faults none --time-limit ${ETCD_S} --seed 1`
 const RATES = { low: 10, high: 110 }
 
 const [program, other] = process.argv.slice(3)

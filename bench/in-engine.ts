@@ -24,7 +24,7 @@ const HUNTS = {
 
 await withTempFolder(async (folder) => {
   const countRuns = async (place: string, words: readonly string[]): Promise<number> => {
-    const fixed = ['--backend', 'lockstep', '--all', '--json', '--store', join(folder, 'runs')]
+    const fixed = ['--backend', 'virtual-time', '--all', '--json', '--store', join(folder, 'runs')]
     const { stdout, stderr } = await execa(
       'node',
       [pathInPackage('bin/schism.mjs'), 'hunt', ...words, ...fixed],

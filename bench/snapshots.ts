@@ -6,7 +6,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Journal, type SharingCounts } from '../harness/backends/lockstep/journal.ts'
+import { Journal, type SharingCounts } from '../harness/backends/virtual-time/journal.ts'
 import { random } from '../harness/base/random.ts'
 import { withTempFolder } from '../harness/base/temp-folder.ts'
 import { describeResult, type Job } from '../harness/executor/executor.ts'
@@ -48,7 +48,7 @@ const readCpuS = (pid: number | string = process.pid): number => {
 }
 
 const DEFAULTS: Partial<RunSpec> = {
-  backend: 'lockstep',
+  backend: 'virtual-time',
   seed: 1,
   rate: 20,
   options: {},

@@ -231,7 +231,7 @@ describe('the backends', () => {
     [
       `[bB]ackend\\w*(\\.name)?\\)? [!=]== ${NAME}`,
       // `hosts` is also the name of an option and of a file.
-      "[!=]== '(docker|sim|lockstep|programs)'",
+      "[!=]== '(docker|sim|virtual-time|programs)'",
       `${NAME} [!=]==`,
       `\\bcase ${NAME}`,
       `\\.(includes|has)\\(${NAME}\\)`,
@@ -244,9 +244,9 @@ describe('the backends', () => {
     "run.backend === 'hosts'",
     "name !== 'sim'",
     "'docker' === name",
-    "case 'lockstep':",
+    "case 'virtual-time':",
     "wanted.includes('docker')",
-    "['sim', 'lockstep'].includes(name)",
+    "['sim', 'virtual-time'].includes(name)",
     'one === backends.sim',
   ])('count %s as a comparison of a name', (code) => {
     expect(code).toMatch(comparesName)
@@ -378,8 +378,8 @@ describe('access to the outside world', () => {
     // The supervisor runs only on Linux.
     const homes = [
       'harness/base/platform.ts',
-      'harness/backends/lockstep/supervisor.ts',
-      'harness/backends/lockstep/supervisor-process.ts',
+      'harness/backends/virtual-time/supervisor.ts',
+      'harness/backends/virtual-time/supervisor-process.ts',
     ]
     only(/\bdetached: |\bprocess\.kill\((?!.*, 0\))|\bconstants\.signals/, homes)
   })
@@ -397,8 +397,8 @@ describe('access to the outside world', () => {
         'harness/backends/shared/engine/base-image.ts',
         'harness/base/controller.ts',
         'harness/base/temp-folder.ts',
-        'harness/backends/lockstep/host-pids.ts',
-        'harness/backends/lockstep/stop-folder.ts',
+        'harness/backends/virtual-time/host-pids.ts',
+        'harness/backends/virtual-time/stop-folder.ts',
         'harness/base/platform.ts',
         'harness/executor/queue/redis.ts',
       ].toSorted(),
@@ -408,8 +408,8 @@ describe('access to the outside world', () => {
   test('only the listed files create symbolic links or quote for a shell', () => {
     only(/\bsymlink(Sync)?\(/, [
       'results/platform.ts',
-      'harness/backends/lockstep/servers/cache.ts',
-      'harness/backends/lockstep/stop-folder.ts',
+      'harness/backends/virtual-time/servers/cache.ts',
+      'harness/backends/virtual-time/stop-folder.ts',
     ])
     only(/\bquote\b.* from 'shlex'/, ['results/command-line.ts'])
   })

@@ -3,7 +3,7 @@
  * Code asks for a trait and never compares a name, so that a new backend needs no edits elsewhere.
  */
 
-export const backendNames = ['docker', 'sim', 'lockstep', 'programs', 'hosts'] as const
+export const backendNames = ['docker', 'sim', 'virtual-time', 'programs', 'hosts'] as const
 export type BackendName = (typeof backendNames)[number]
 
 export interface BackendTraits {
@@ -30,7 +30,7 @@ export interface BackendTraits {
 export const backendTraits: Readonly<Record<BackendName, BackendTraits>> = {
   docker: { label: 'containers', isDeterministic: false, runsImages: true, hasContainers: true },
   sim: { label: 'simulations', isDeterministic: true, isInMemory: true },
-  lockstep: {
+  'virtual-time': {
     label: 'processes on virtual time',
     isDeterministic: true,
     isInspectable: true,

@@ -73,7 +73,7 @@ export const knownBug = z.strictObject({
     .array(
       z.strictObject({
         on: z.string(),
-        backend: z.enum(['docker', 'lockstep']),
+        backend: z.enum(['docker', 'virtual-time']),
         seed: z.int().positive(),
         isFound: z.boolean(),
         /** The runs and the seconds up to the first run that showed the bug, or else those of the whole hunt. */
@@ -82,8 +82,8 @@ export const knownBug = z.strictObject({
       }),
     )
     .exactOptional(),
-  /** The same bug with `--backend lockstep`. The supervisor has other faults than containers, so it may need its own plan. */
-  lockstep: z
+  /** The same bug with `--backend virtual-time`. The supervisor has other faults than containers, so it may need its own plan. */
+  virtualTime: z
     .strictObject({
       recorded: recording.exactOptional(),
       /** A seed that shows the bug, if seed 1 does not. */
@@ -97,7 +97,7 @@ export type KnownBug = z.infer<typeof knownBug>
 
 /** Specifies the run that reproduces the bug. With `isControl`, specifies the same run on the version without the bug. */
 export const buildKnownBugSpec = (bug: KnownBug, isControl: boolean, backend?: BackendName) => {
-  const variant = backend && backendTraits[backend].isDeterministic ? bug.lockstep : undefined
+  const variant = backend && backendTraits[backend].isDeterministic ? bug.virtualTime : undefined
   return {
     system: bug.system,
     ...bug.parameters,

@@ -85,11 +85,11 @@ export const runParameters = {
   backend: {
     type: 'choice',
     // `--hosts` implies its backend.
-    choices: ['docker', 'sim', 'lockstep', 'programs'],
+    choices: ['docker', 'sim', 'virtual-time', 'programs'],
     summary:
-      'docker for containers; sim to simulate a reference system; lockstep for processes on virtual time; ' +
+      'docker for containers; sim to simulate a reference system; virtual-time for real processes that repeat exactly; ' +
       'programs for --program in real time',
-    usually: 'docker if an engine answers; for --program, lockstep if it works here',
+    usually: 'docker if an engine answers; for --program, virtual-time if it works here',
   },
   nodes: {
     type: 'integer',

@@ -5,7 +5,7 @@ import { formatTable } from './markdown.ts'
 
 const TABLE = join(
   import.meta.dirname,
-  '../harness/backends/lockstep/supervisor/tracee/differences.def',
+  '../harness/backends/virtual-time/supervisor/tracee/differences.def',
 )
 
 const SECTIONS = {

@@ -18,7 +18,7 @@ missing=()
 [[ -x /usr/bin/chromium ]] || missing+=(chromium)
 # The package redis-server would also start a server and leave it running.
 command -v redis-server >/dev/null || missing+=(redis-tools)
-# The supervisor of --backend lockstep is built from C, and one of its test programs is C++.
+# The supervisor of --backend virtual-time is built from C, and one of its test programs is C++.
 command -v cc >/dev/null && command -v c++ >/dev/null || missing+=(gcc g++)
 # For the example program in Go. The program on the PATH may be a version manager's shim without a toolchain.
 go version >/dev/null 2>&1 || missing+=(golang-go)

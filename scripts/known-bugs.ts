@@ -29,24 +29,24 @@ const describeMethod = ({ schedule, parameters }: KnownBug): string => {
   return `random operations, ${parameters.faults ? 'random' : 'no'} faults`
 }
 
-const describeLockstep = (name: string, { lockstep }: KnownBug): readonly string[] => {
-  if (lockstep?.recorded === undefined) return []
-  const { affected, control } = lockstep.recorded
-  const faults = lockstep.schedule?.episodes.map(({ fault }) => fault).join(' and ')
+const describeVirtualTime = (name: string, { virtualTime }: KnownBug): readonly string[] => {
+  if (virtualTime?.recorded === undefined) return []
+  const { affected, control } = virtualTime.recorded
+  const faults = virtualTime.schedule?.episodes.map(({ fault }) => fault).join(' and ')
   return [
-    `npx schism replay ${name} --backend lockstep`,
+    `npx schism replay ${name} --backend virtual-time`,
     `  # ${faults === undefined ? '' : `with ${faults}: `}${affected.violations} of ${affected.runs} runs show it; ` +
       `control: ${control ? `${control.violations} of ${control.runs}` : 'none'}`,
   ]
 }
 
-const runsOnVirtualTime = ({ parameters, lockstep }: KnownBug): boolean =>
-  parameters.backend === 'lockstep' || lockstep?.recorded !== undefined
+const runsOnVirtualTime = ({ parameters, virtualTime }: KnownBug): boolean =>
+  parameters.backend === 'virtual-time' || virtualTime?.recorded !== undefined
 
 const describeHunt = ({ hunted = [] }: KnownBug): string =>
   hunted
     .map(({ isFound, tookS, runs, backend, seed }) => {
-      const how = `seed ${seed}${backend === 'lockstep' ? ' on virtual time' : ''}`
+      const how = `seed ${seed}${backend === 'virtual-time' ? ' on virtual time' : ''}`
       return `${isFound ? 'found after' : 'not found in'} ${tookS} s (${pluralize(runs, 'run')}, ${how})`
     })
     .join('; ') || 'not measured'
@@ -70,7 +70,7 @@ const describeBug = ([name, bug]: ReplayedBug): readonly string[] => {
           `npx schism replay ${name} --control`,
           `  # ${system} ${describeControl(bug)}: ${control.violations} of ${control.runs} runs show it`,
         ]),
-    ...describeLockstep(name, bug),
+    ...describeVirtualTime(name, bug),
     '```',
     '',
     ...(schedule === undefined

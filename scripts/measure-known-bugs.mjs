@@ -2,8 +2,8 @@
  * Measures how often known bugs show, and writes the results to corpus/known-bugs/. From there, `npx tsx scripts/docs.ts` generates
  * docs/reference/known-bugs.md, and `npm run acceptance` learns how many runs a bug needs. Needs Docker.
  *
- *   node scripts/measure-known-bugs.mjs [--runs 3] [--backend lockstep] NAME …
- *   node scripts/measure-known-bugs.mjs --hunt SECONDS [--seed 1] [--backend lockstep] NAME …
+ *   node scripts/measure-known-bugs.mjs [--runs 3] [--backend virtual-time] NAME …
+ *   node scripts/measure-known-bugs.mjs --hunt SECONDS [--seed 1] [--backend virtual-time] NAME …
  *
  * Each bug runs on the affected version and, with the same seeds, on its control. Nothing is saved unless the bug shows and the
  * control is valid. `--hunt` replays nothing. It measures whether a default hunt of the affected version finds the bug in that time.
@@ -24,9 +24,9 @@ const { values, positionals: names } = parseArgs({
     seed: { type: 'string', default: '1' },
   },
 })
-const isLockstep = values.backend === 'lockstep'
-if (names.length === 0 || (values.backend && !isLockstep)) {
-  console.error('expected: [--runs N | --hunt SECONDS [--seed N]] [--backend lockstep] NAME …')
+const isVirtual = values.backend === 'virtual-time'
+if (names.length === 0 || (values.backend && !isVirtual)) {
+  console.error('expected: [--runs N | --hunt SECONDS [--seed N]] [--backend virtual-time] NAME …')
   process.exit(254)
 }
 
@@ -51,8 +51,8 @@ const findViolationTimeS = (run, ops) => {
 }
 
 const replay = async (name, bug, ...more) => {
-  const { anomaly, lockstep } = bug
-  const first = (isLockstep && lockstep?.seed) || 1
+  const { anomaly, virtualTime } = bug
+  const first = (isVirtual && virtualTime?.seed) || 1
   const seeds = `${first}..${first + Number(values.runs) - 1}`
   const backend = values.backend ? ['--backend', values.backend] : []
   const { results } = await runSchismAsJson('replay', name, '--seeds', seeds, ...backend, ...more)
@@ -106,5 +106,5 @@ for (const name of values.hunt ? [] : names) {
   if (!isShown) process.exitCode = 1
   if (!isShown) continue
   const recorded = { on: today, affected, control }
-  saveResults(name, isLockstep ? { lockstep: { ...bug.lockstep, recorded } } : { recorded })
+  saveResults(name, isVirtual ? { virtualTime: { ...bug.virtualTime, recorded } } : { recorded })
 }

@@ -6,7 +6,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { CONDA_NODE, nameBundlerBinding } from '../harness/backends/lockstep/in-engine/image.ts'
+import { CONDA_NODE, nameBundlerBinding } from '../harness/backends/virtual-time/in-engine/image.ts'
 import { openEngine } from '../harness/backends/shared/engine/engine.ts'
 import {
   condaLockKey,

@@ -112,13 +112,13 @@ const partitionAfter = (when: object) =>
 test.each<readonly [RunRequirements, BackendName, string]>([
   [
     { target: named('garage'), faults: ['corrupt'] },
-    'lockstep',
+    'virtual-time',
     'cannot inject the fault corrupt into garage; use --backend docker',
   ],
   [
     { target: named('etcd'), faults: ['syscall:crash'] },
     'docker',
-    'cannot inject the fault syscall:crash into etcd; use --backend lockstep',
+    'cannot inject the fault syscall:crash into etcd; use --backend virtual-time',
   ],
   [
     { target: named('mysql-group'), faults: ['syscall:crash'] },
@@ -130,14 +130,14 @@ test.each<readonly [RunRequirements, BackendName, string]>([
     'docker',
     'cannot trigger a fault on messages of raft; use --backend sim',
   ],
-  [{ target: named('mysql-group') }, 'lockstep', 'cannot run mysql-group; use --backend docker'],
-  [{ target: own.fixed }, 'lockstep', 'cannot give nodes fixed addresses; use --backend docker'],
+  [{ target: named('mysql-group') }, 'virtual-time', 'cannot run mysql-group; use --backend docker'],
+  [{ target: own.fixed }, 'virtual-time', 'cannot give nodes fixed addresses; use --backend docker'],
   [
     { target: own.program, nodes: 201 },
-    'lockstep',
+    'virtual-time',
     'runs at most 200 nodes; use --backend programs',
   ],
-  [{ target: own.program }, 'docker', 'cannot be combined with --program; use --backend lockstep'],
+  [{ target: own.program }, 'docker', 'cannot be combined with --program; use --backend virtual-time'],
   [{ target: own.hosts }, 'sim', 'cannot be combined with --hosts; leave --backend out'],
 ])('refusal %# says why, and where to go', (demand, backend, message) => {
   expect(findRefusal(demand, backend)).toBe(`--backend ${backend}: ${message}`)
@@ -146,9 +146,9 @@ test.each<readonly [RunRequirements, BackendName, string]>([
 test('a fault that the usual backend lacks moves the run, and a remark says so', async () => {
   const remarks: string[] = []
   const demand = { target: named('etcd'), faults: ['syscall:crash'] }
-  expect(await chooseBackend(demand, { remark: (line) => remarks.push(line) })).toBe('lockstep')
+  expect(await chooseBackend(demand, { remark: (line) => remarks.push(line) })).toBe('virtual-time')
   expect(remarks).toEqual([
-    'using --backend lockstep: docker cannot inject the fault syscall:crash into etcd',
+    'using --backend virtual-time: docker cannot inject the fault syscall:crash into etcd',
   ])
 })
 

@@ -55,10 +55,10 @@ const canRunServersOnVirtualTime = async (
   if (target.source === undefined) return false
   // The engine builds the images. If it is missing, the backend of containers explains that.
   if ((await findObstacle(backends.docker, { hasServers: true })) !== undefined) return false
-  const refusal = backends.lockstep.refuse({ target })
+  const refusal = backends['virtual-time'].refuse({ target })
   const obstacle = refusal
     ? `virtual time ${refusal}`
-    : await findObstacle(backends.lockstep, { hasServers: true, target, building })
+    : await findObstacle(backends['virtual-time'], { hasServers: true, target, building })
   if (obstacle !== undefined) remark?.(`running in containers: ${obstacle}`)
   return obstacle === undefined
 }
@@ -82,7 +82,7 @@ export const chooseBackend = async (
     prefersVirtualTime && !isSimulated && (await canRunServersOnVirtualTime(target, preferences))
   const preferred = [
     ...(isSimulated ? [backends.sim] : []),
-    ...(isVirtual ? [backends.lockstep] : []),
+    ...(isVirtual ? [backends['virtual-time']] : []),
   ]
   const order = new Set([...preferred, ...Object.values(backends)])
   const findFirst = (wanted: RunRequirements) =>

@@ -4,14 +4,14 @@ import type { BackendName } from '../../results/backends.ts'
 import type { Backend, ProbeRequest } from './backend.ts'
 import { dockerBackend } from './docker/backend.ts'
 import { hostsBackend } from './hosts/backend.ts'
-import { lockstepBackend } from './lockstep/backend.ts'
+import { virtualTimeBackend } from './virtual-time/backend.ts'
 import { programsBackend } from './programs/backend.ts'
 import { simBackend } from './sim/backend.ts'
 
 /** In order of preference. */
 export const backends: Readonly<Record<BackendName, Backend>> = {
   docker: dockerBackend,
-  lockstep: lockstepBackend,
+  'virtual-time': virtualTimeBackend,
   programs: programsBackend,
   hosts: hostsBackend,
   sim: simBackend,

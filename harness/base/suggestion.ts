@@ -40,7 +40,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   postgres: 'pg psql postgresql',
   linearizable: 'strong atomic linear strict',
   sim: 'simulation simulator simulated',
-  lockstep: 'virtual virtual-time deterministic',
+  'virtual-time': 'virtual deterministic',
   docker: 'container containers podman compose',
 }
 

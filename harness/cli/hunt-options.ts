@@ -25,7 +25,7 @@ export const huntParameters = {
   concurrency: DRAWN,
   placement: DRAWN,
   faultIntervalS: DRAWN,
-  backend: 'sim for reference systems, otherwise lockstep, or docker where that does not work',
+  backend: 'sim for reference systems, otherwise virtual-time, or docker where that does not work',
   timeLimitS: '10s in the simulation; otherwise 20s, or more if failovers are slow',
   quietTimeS: 'a few seconds, which are added to the time limit',
   operationTimeoutMs: '2s',

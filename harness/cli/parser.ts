@@ -88,7 +88,7 @@ const explainParseError = (
     return `too few arguments: expected schism ${command.command}, as in "schism ${example}"`
   }
   if (/Argument: backend, Given: "vm"/.test(message))
-    return '--backend vm: the virtual machine was removed; use --backend lockstep for exact replays'
+    return '--backend vm: the virtual machine was removed; use --backend virtual-time for exact replays'
   const [, name, value = ''] = /Argument: (\S+), Given: "(.*?)", Choices/s.exec(message) ?? []
   const chosen = name && (command?.positional?.[name] ?? Object.fromEntries(options)[name])
   if (chosen && chosen.type === 'choice') {

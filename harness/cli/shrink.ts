@@ -18,7 +18,7 @@ export const shrinkCommand = defineCommand({
   examples: [
     ['shrink latest --keep findings', 'the last run, saved as a regression test'],
     [
-      'shrink latest --backend lockstep',
+      'shrink latest --backend virtual-time',
       'a violation in containers becomes a small finding that replays exactly',
     ],
   ],

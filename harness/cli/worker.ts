@@ -28,7 +28,7 @@ const options = {
   },
   backend: {
     type: 'text',
-    summary: 'backends whose runs to take, separated by commas: sim, docker, lockstep, programs',
+    summary: 'backends whose runs to take, separated by commas: sim, docker, virtual-time, programs',
     usually: 'all that work here',
     repeats: 'option',
   },

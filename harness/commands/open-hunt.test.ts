@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { lockstepBackend } from '../backends/lockstep/backend.ts'
+import { virtualTimeBackend } from '../backends/virtual-time/backend.ts'
 import { createGuidedChooser, withSweep } from '../search/hunt/choosers.ts'
 import { fewerNodes } from '../search/minimize/reductions.ts'
 import { loadSystem } from '../targets/resolve.ts'
@@ -17,9 +17,9 @@ const planHunt = async (replicas: number, given: { readonly nodes?: number } = {
   writeFileSync(file, JSON.stringify({ services: { api } }))
   const system = { compose: [file], services: ['api'], client: 'http' }
   const found = await loadSystem({ system: '', userSystem: system })
-  const request = { system, options: {}, parameters: { backend: 'lockstep', ...given } } as const
+  const request = { system, options: {}, parameters: { backend: 'virtual-time', ...given } } as const
   const context = { printLine: () => {}, signal: new AbortController().signal }
-  const abilities = lockstepBackend.listAbilities({})
+  const abilities = virtualTimeBackend.listAbilities({})
   const hunt = { ...(await specifyHunt(request, found, context)), abilities }
   const [state, { catalog }] = [{ nextSeed: 1 }, found]
   const guided = createGuidedChooser(hunt, state, catalog)

@@ -72,7 +72,7 @@ export const createProgramSystem = (given: ProgramSystem, catalog: Catalog) => {
     return { argv, seed, setUp, answerFields: workload.answerFields }
   }
   // Virtual time can inject every fault that real time can.
-  const abilities = backends.lockstep.listAbilities({ program })
+  const abilities = backends['virtual-time'].listAbilities({ program })
   const faults = new Map(
     [...catalog.faults].filter(([, { needs }]) => needs.every((one) => abilities.includes(one))),
   )

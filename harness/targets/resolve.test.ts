@@ -321,7 +321,7 @@ test('a plain name is looked up in the catalog', async () => {
 describe('a system whose clients install a driver', () => {
   test('may run on virtual time', async () => {
     for (const given of ['garage', { ...nodes, client: 'mongodb' }])
-      expect(backends.lockstep.refuse({ target: await resolved(given) })).toBeUndefined()
+      expect(backends['virtual-time'].refuse({ target: await resolved(given) })).toBeUndefined()
   })
 
   test('installs it before it connects to hosts', async () => {

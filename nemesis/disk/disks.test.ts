@@ -12,7 +12,7 @@ import snapshotRestore from './damage/snapshot-restore.ts'
 import truncate from './damage/truncate.ts'
 
 const faults = {
-  bitflip,
+  'damage:bitflip': bitflip,
   'damage:copy-chunk': copyChunk,
   'disk-error': diskError,
   'disk-full': diskFull,
@@ -20,7 +20,7 @@ const faults = {
   'disk-stall': diskStall,
   'lose-unsynced': loseUnsynced,
   'damage:snapshot-restore': snapshotRestore,
-  truncate,
+  'damage:truncate': truncate,
 } as unknown as Readonly<Record<string, Fault>>
 
 const topology = (size: number): Topology => ({

@@ -86,7 +86,7 @@ const minimized = {
   exact: z
     .boolean()
     .exactOptional()
-    .describe('with lockstep: whether two replays gave the same history'),
+    .describe('on virtual time: whether two replays gave the same history'),
 }
 
 /** The schema of the `--json` output, by command. */

@@ -93,7 +93,7 @@ const advice: AdviceTable = {
   'unexpected-error':
     'Look at the logs of the application: it should work while there is no fault.',
   'stopped-working':
-    'On virtual time (--backend lockstep), schism finds out whether a fault has caused this. ' +
+    'On virtual time (--backend virtual-time), schism finds out whether a fault has caused this. ' +
     'If an action may be refused for good, as when a stock sells out, give it mayRunOut: true.',
   'check-cannot-fail':
     'Let a check end with "return true" if it is right as it is. Let a model return a result.',

@@ -11,18 +11,18 @@ const bugs = [...readKnownBugs(folder)]
 
 /** What the file says about the runs, without prose, statistics and what only hunts use. */
 const readInputs = (name: string): unknown => {
-  const { title, source, fixedIn, isDocumented, recorded, hunted, signature, lockstep, ...inputs } =
+  const { title, source, fixedIn, isDocumented, recorded, hunted, signature, virtualTime, ...inputs } =
     JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8'))
-  return { ...inputs, lockstep: lockstep && { ...lockstep, recorded: undefined } }
+  return { ...inputs, virtualTime: virtualTime && { ...virtualTime, recorded: undefined } }
 }
 
 const replay = async (context: Context, name: string, bug: KnownBug): Promise<Outcome> => {
   // Virtual time costs less, and does not depend on the speed of the host.
-  const argv = ['replay', name, ...(bug.lockstep ? ['--backend', 'lockstep'] : [])]
-  const { recorded } = bug.lockstep ?? bug
+  const argv = ['replay', name, ...(bug.virtualTime ? ['--backend', 'virtual-time'] : [])]
+  const { recorded } = bug.virtualTime ?? bug
   const { seed, note } = await runUntilReproduced(context, {
     argv,
-    firstSeed: bug.lockstep?.seed ?? 1,
+    firstSeed: bug.virtualTime?.seed ?? 1,
     maxRuns: countRunsToReproduce(recorded?.affected),
     isWanted: ({ type }) => type === bug.anomaly,
   })

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
-import { runSupervised } from '../../harness/backends/lockstep/testing/supervised.ts'
+import { runSupervised } from '../../harness/backends/virtual-time/testing/supervised.ts'
 import type { Part } from './part.ts'
 import { digest } from './sources.ts'
 

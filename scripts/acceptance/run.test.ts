@@ -161,7 +161,7 @@ test('the digest of the engine follows all code and dependencies, but no prose, 
     return path
   }
   const code = [
-    'harness/backends/lockstep/supervisor/scheduler/scheduler.c',
+    'harness/backends/virtual-time/supervisor/scheduler/scheduler.c',
     'harness/search/hunt/search.ts',
     'tsconfig.json',
     'tsconfig.build.json',

@@ -16,7 +16,7 @@ import { digest } from './sources.ts'
 
 const CORRECT_RUNS = 20
 const MAX_RUNS = 3
-const BACKENDS = ['docker', 'lockstep']
+const BACKENDS = ['docker', 'virtual-time']
 const TEMPLATE = '--compose compose.yaml compose.template.yaml --client antithesis'
 /** The correct shop gets every fault that shows a mistake, and the usual ones. */
 const ALL_FAULTS = [
@@ -115,9 +115,9 @@ const renderChart = async (shop: string, bug: string): Promise<void> => {
 const huntAndKeep = async (shop: string, bug: string): Promise<Outcome> => {
   const schism = (words: string) => runInShop(shop, bug, `${SCHISM} ${words}`.split(' '))
   const hunt = await schism(
-    'hunt --backend lockstep --seed 1 --runs 5 --shrink 90s --keep findings',
+    'hunt --backend virtual-time --seed 1 --runs 5 --shrink 90s --keep findings',
   )
-  const entry = { system: './shop.schism.js', backend: 'lockstep', timeLimit: 2, faults: 'none' }
+  const entry = { system: './shop.schism.js', backend: 'virtual-time', timeLimit: 2, faults: 'none' }
   writeFileSync(
     join(shop, 'schism.config.json'),
     JSON.stringify({ findings: 'findings', runs: [entry] }),

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { JsonTestResults } from 'vitest/node'
-import { LOCKSTEP_SYSTEMS } from '../../harness/backends/lockstep/support.ts'
+import { SUPERVISED_SYSTEMS } from '../../harness/backends/virtual-time/support.ts'
 import type { System } from '../../harness/index.ts'
 import { pluralize } from '../../results/report/text.ts'
 import type { Check, Context, Outcome } from './part.ts'
@@ -23,7 +23,7 @@ const only =
 
 const isLibrary = ({ image }: System): boolean => 'modules' in image
 
-const AGREEMENT = 'harness/backends/lockstep/servers/agreement.lockstep.docker.test.ts'
+const AGREEMENT = 'harness/backends/virtual-time/servers/agreement.virtual-time.docker.test.ts'
 
 /** The systems that have a file of tests in their own folder. */
 const ownTests = {
@@ -78,13 +78,13 @@ export const TESTS: readonly Tests[] = [
     name: 'agreement',
     file: AGREEMENT,
     title: 'as it does in containers',
-    covers: only(...LOCKSTEP_SYSTEMS),
+    covers: only(...SUPERVISED_SYSTEMS),
   },
   {
     name: 'exact repetition',
     file: AGREEMENT,
     title: 'gives the same bytes',
-    covers: only(...LOCKSTEP_SYSTEMS),
+    covers: only(...SUPERVISED_SYSTEMS),
   },
 ]
 

@@ -48,7 +48,7 @@ const build = async (folder: string): Promise<void> => {
     writeFileSync(file, withSwitch(readFileSync(file, 'utf8'), mutation))
   }
   // The supervisor usually gets no variables.
-  const starter = join(folder, 'harness/backends/lockstep/supervisor-process.ts')
+  const starter = join(folder, 'harness/backends/virtual-time/supervisor-process.ts')
   const withVariable = 'env: { SCHISM_MUTATION: process.env.SCHISM_MUTATION }'
   writeFileSync(starter, readFileSync(starter, 'utf8').replace('env: {}', withVariable))
   const run = execa({ cwd: folder, preferLocal: true, stdio: 'inherit' })

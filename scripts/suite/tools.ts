@@ -1,6 +1,6 @@
 /** The programs that some tests need besides Node. The name of a test file says which: `queue.redis.docker.test.ts` needs two. */
 import { existsSync } from 'node:fs'
-import { whyNoLockstep } from '../../harness/backends/lockstep/environment.ts'
+import { whyNoVirtualTime } from '../../harness/backends/virtual-time/environment.ts'
 import { whyNoEngine } from '../../harness/backends/shared/engine/engine.ts'
 import { findOnPath } from '../../harness/base/platform.ts'
 
@@ -20,7 +20,7 @@ export const tools = {
     whyMissing: async () =>
       findOnPath('redis-server') ? undefined : 'redis-server is not on the PATH',
   },
-  lockstep: { name: 'the lockstep backend', whyMissing: whyNoLockstep },
+  'virtual-time': { name: 'virtual time', whyMissing: whyNoVirtualTime },
 } as const satisfies Record<string, { name: string; whyMissing(): Promise<string | undefined> }>
 
 export type Tool = keyof typeof tools

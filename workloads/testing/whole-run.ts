@@ -120,7 +120,7 @@ export const runStore = async (given: StoreRun): Promise<VerdictRecord> => {
     systems: new Map([['store', createSystem(given, environment.clock)]]),
     workloads: new Map([['tested', given.workload]]),
   }
-  const backend = given.time === 'real' ? 'hosts' : 'lockstep'
+  const backend = given.time === 'real' ? 'hosts' : 'virtual-time'
   const request = {
     system: 'store',
     workload: 'tested',

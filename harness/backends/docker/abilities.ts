@@ -160,7 +160,7 @@ export const testableAbilities = Object.keys(trials) as readonly Ability[]
 
 /** Returns true, or the reason why the ability is missing. */
 export const probeAbility = (ability: Ability, context: TrialContext): Promise<true | string> =>
-  trials[ability]?.(context) ?? Promise.resolve('only --backend lockstep has it')
+  trials[ability]?.(context) ?? Promise.resolve('only --backend virtual-time has it')
 
 /**
  * Tests the abilities that a run's faults need.

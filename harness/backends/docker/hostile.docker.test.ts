@@ -108,9 +108,9 @@ type Fields = Readonly<Record<string, Json>>
 
 /** Overrides for the generated plans, one per test. They aim the faults at the node's traps, and keep waits short. */
 const variants: Readonly<Record<string, readonly Fields[]>> = {
-  bitflip: [{ glob: '**/wal', flips: 100 }, { glob: 'sparse' }],
+  'damage:bitflip': [{ glob: '**/wal', flips: 100 }, { glob: 'sparse' }],
   'damage:copy-chunk': [{ glob: '**/wal', chunks: 10, bytes: 64 }],
-  truncate: [{ glob: '**/*', files: 20, bytes: 16 }],
+  'damage:truncate': [{ glob: '**/*', files: 20, bytes: 16 }],
   'damage:snapshot-restore': [{ ageMs: 50 }],
   'crash-loop': [{ periodMs: 300 }],
   cpu: [{ share: 0.3 }],

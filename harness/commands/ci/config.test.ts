@@ -44,9 +44,9 @@ describe('a configuration', () => {
     const cases = await casesIn({
       runs: [{ system: 'etcd', nodes: 5, plan: ['kill.json', 'crash.json'] }],
     })
-    expect(cases.map(({ run }) => run.backend)).toEqual(['docker', 'lockstep'])
+    expect(cases.map(({ run }) => run.backend)).toEqual(['docker', 'virtual-time'])
     expect(remarks.splice(0)).toContainEqual(
-      expect.stringMatching(/^etcd: using --backend lockstep/),
+      expect.stringMatching(/^etcd: using --backend virtual-time/),
     )
   })
 
@@ -218,8 +218,8 @@ describe('an invalid configuration', () => {
       /^runs\.0: --backend sim: cannot simulate etcd, only .*; use --backend docker$/,
     ],
     [
-      { backend: 'lockstep', runs: [{ system: 'mysql-group' }] },
-      'runs.0: --backend lockstep: cannot run mysql-group; use --backend docker',
+      { backend: 'virtual-time', runs: [{ system: 'mysql-group' }] },
+      'runs.0: --backend virtual-time: cannot run mysql-group; use --backend docker',
     ],
     [{ runs: [{ system: './nowhere.ts' }] }, /runs\.0: .*nowhere\.ts: no such file/],
     [{ runs: [run], findings: 'nowhere' }, 'findings: nowhere: no such folder'],

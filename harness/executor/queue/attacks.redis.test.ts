@@ -144,7 +144,7 @@ test('without --allow-code, a worker runs no program, file or image, even if the
     makeJob({ system: './mark.mjs' }),
     makeJob({ system: 'raft', workloadFile: './mark.mjs' }),
     makeJob({ system: 'raft' }, { commit: { hash: 'HEAD', build: 'touch ran-build' } }),
-    makeJob({ ...markingJob('supervised').spec, backend: 'lockstep' }),
+    makeJob({ ...markingJob('supervised').spec, backend: 'virtual-time' }),
     makeJob({ system: 'etcd', image: 'of-a-stranger' }),
     makeJob({ system: 'postgres', workload: 'commands' }),
   ]

@@ -64,7 +64,7 @@ export interface FaultPlans {
         readonly targets: Targets
         readonly share: number
       }
-  /** Kills nodes just before their n-th write, fsync or send (only --backend lockstep). */
+  /** Kills nodes just before their n-th write, fsync or send (only --backend virtual-time). */
   readonly 'syscall:crash': {
     readonly targets: Targets
     readonly call: 'write' | 'fsync' | 'send' | 'any' | 'sync-end'
@@ -79,14 +79,14 @@ export interface FaultPlans {
     readonly targets: Targets
     readonly periodMs?: number
   }
-  /** Holds the answer to one chosen request until the episode ends (only --backend lockstep). */
+  /** Holds the answer to one chosen request until the episode ends (only --backend virtual-time). */
   readonly 'request:delay-answer': {
     readonly from?: string
     readonly to?: string
     readonly request?: string
     readonly nth?: number
   }
-  /** Holds one chosen request until the episode ends (only --backend lockstep). */
+  /** Holds one chosen request until the episode ends (only --backend virtual-time). */
   readonly 'request:delay': {
     readonly from?: string
     readonly to?: string
@@ -120,7 +120,7 @@ export interface FaultPlans {
     readonly links: Links
     readonly percent?: number
   }
-  /** Fails a node’s n-th write (ENOSPC) or sync (EIO), once (only --backend lockstep). */
+  /** Fails a node’s n-th write (ENOSPC) or sync (EIO), once (only --backend virtual-time). */
   readonly 'syscall:error': {
     readonly targets: Targets
     readonly call: 'write' | 'fsync'
@@ -136,20 +136,20 @@ export interface FaultPlans {
     readonly count: number
     readonly force?: true
   }
-  /** Resets the clients’ connections when a node sends one chosen request (only --backend lockstep). */
+  /** Resets the clients’ connections when a node sends one chosen request (only --backend virtual-time). */
   readonly 'request:hang-up': {
     readonly from?: string
     readonly to?: string
     readonly request?: string
     readonly nth?: number
   }
-  /** Holds the thread that makes a node’s n-th system call (only --backend lockstep). */
+  /** Holds the thread that makes a node’s n-th system call (only --backend virtual-time). */
   readonly 'syscall:hold': {
     readonly targets: Targets
     readonly call: 'write' | 'fsync' | 'send' | 'any'
     readonly nth: number
   }
-  /** Kills the sender or the receiver of one chosen request (only --backend lockstep). */
+  /** Kills the sender or the receiver of one chosen request (only --backend virtual-time). */
   readonly 'request:kill': {
     readonly from?: string
     readonly to?: string
@@ -162,14 +162,14 @@ export interface FaultPlans {
   readonly kill: {
     readonly targets: Targets
   }
-  /** Drops the answer to one chosen request and resets its connection (only --backend lockstep). */
+  /** Drops the answer to one chosen request and resets its connection (only --backend virtual-time). */
   readonly 'request:lose-answer': {
     readonly from?: string
     readonly to?: string
     readonly request?: string
     readonly nth?: number
   }
-  /** Drops one chosen request and resets its connection (only --backend lockstep). */
+  /** Drops one chosen request and resets its connection (only --backend virtual-time). */
   readonly 'request:lose': {
     readonly from?: string
     readonly to?: string
@@ -251,7 +251,7 @@ export interface FaultPlans {
     readonly targets: Targets
     readonly process?: string
   }
-  /** Pauses threads of Go, C or Rust between two instructions (only --backend lockstep). */
+  /** Pauses threads of Go, C or Rust between two instructions (only --backend virtual-time). */
   readonly preempt: {
     readonly targets: Targets
     readonly ms: number

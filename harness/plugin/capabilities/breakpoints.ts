@@ -1,4 +1,4 @@
-/** Faults at a chosen system call. Only `--backend lockstep` has them, because its supervisor sees each call before it runs. */
+/** Faults at a chosen system call. Only `--backend virtual-time` has them, because its supervisor sees each call before it runs. */
 import type { CrashState, SettledChange } from './disks.ts'
 
 /**

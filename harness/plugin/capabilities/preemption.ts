@@ -1,4 +1,4 @@
-/** Pauses between two instructions of native code. Only `--backend lockstep` has them, because its supervisor can set breakpoints. */
+/** Pauses between two instructions of native code. Only `--backend virtual-time` has them, because its supervisor can set breakpoints. */
 
 /**
  * An instruction, a line or a function of a program. A new build moves code, so a place degrades: without its instruction it

@@ -1,4 +1,4 @@
-/** Faults at one chosen request between two nodes. Only `--backend lockstep` has them, because its supervisor carries every packet. */
+/** Faults at one chosen request between two nodes. Only `--backend virtual-time` has them, because its supervisor carries every packet. */
 
 /** A request that has been sent over TCP. Its ends are names of nodes or helpers, or `clients`. */
 export type SentRequest = {

@@ -42,8 +42,8 @@ test('a hunt of a program breaks processes, disks and clocks only if the user na
   const given = { program: process.execPath, workload: 'echo' }
   const found = await loadSystem({ system: '', userSystem: given })
   const context = { progress: () => {}, signal: new AbortController().signal }
-  const usual = await findAbilities(found, backends.lockstep, undefined, context)
-  const named = await findAbilities(found, backends.lockstep, ['kill'], context)
+  const usual = await findAbilities(found, backends['virtual-time'], undefined, context)
+  const named = await findAbilities(found, backends['virtual-time'], ['kill'], context)
   for (const ability of ['processes', 'volume', 'disk-rate', 'clock', 'breakpoint']) {
     expect(usual).not.toContain(ability)
     expect(named).toContain(ability)

@@ -66,8 +66,8 @@ test('some runs mutate the schedule of an earlier run that reached new coverage'
 
 const onVirtualTime: Hunt = {
   ...target,
-  backend: 'lockstep',
-  abilities: backends.lockstep.listAbilities({}),
+  backend: 'virtual-time',
+  abilities: backends['virtual-time'].listAbilities({}),
 }
 
 test("a hunt deletes the data of a user's system only if the user allows it", () => {

@@ -21,10 +21,10 @@ const target = await loadSystem({
 const building = { progress: () => {}, signal: new AbortController().signal }
 const hunt: Hunt = {
   ...target.spec,
-  backend: 'lockstep',
+  backend: 'virtual-time',
   options: {},
   timeLimitS: 20,
-  abilities: await findAbilities(target, backends.lockstep, undefined, building),
+  abilities: await findAbilities(target, backends['virtual-time'], undefined, building),
 }
 
 const SYNC = { type: 'sync', node: 'n0', call: 'fsync', file: 'log', changes: [], at: 1 }

@@ -73,8 +73,8 @@ describe('code named in an untrusted run or finding', () => {
     ],
     [image, '--image evil:1'],
     [
-      { ...image, system: 'etcd', backend: 'lockstep', options: {} },
-      '--image evil:1 --backend lockstep',
+      { ...image, system: 'etcd', backend: 'virtual-time', options: {} },
+      '--image evil:1 --backend virtual-time',
     ],
     [commands, '--workload commands'],
     [{ image: 'evil\r--image good' }, '--image (not shown, because it has invisible characters)'],

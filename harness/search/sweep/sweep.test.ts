@@ -1,7 +1,7 @@
 /** The systematic search with the real faults, on a made-up worker whose requests a function lists. */
 import { expect, test } from 'vitest'
 import type { RunRecord } from '../../../results/run.ts'
-import { lockstepBackend } from '../../backends/lockstep/backend.ts'
+import { virtualTimeBackend } from '../../backends/virtual-time/backend.ts'
 import { loadCatalog } from '../../base/catalog.ts'
 import type { RunResult } from '../../executor/executor.ts'
 import type { Recording } from '../../plugin/recording.ts'
@@ -11,10 +11,10 @@ import { describeSweep, listSweptFaults, Sweep } from './sweep.ts'
 const catalog = await loadCatalog()
 const hunt: Hunt = {
   system: 'dbos',
-  backend: 'lockstep',
+  backend: 'virtual-time',
   timeLimitS: 20,
   options: { stages: '2' },
-  abilities: lockstepBackend.listAbilities({}),
+  abilities: virtualTimeBackend.listAbilities({}),
 }
 
 const START = { f: 'start', key: 0 }

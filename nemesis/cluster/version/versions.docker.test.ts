@@ -8,8 +8,9 @@ import {
   toySystem,
   withCluster,
 } from '../../../harness/backends/docker/testing/toy-cluster.ts'
-import upgrade from '../../upgrade.ts'
+import version from './index.ts'
 
+const { upgrade } = version.kinds
 const packages = ['iputils-ping']
 const system = toySystem({
   version: '12',

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest'
 import { loadCatalog } from '../../../harness/base/catalog.ts'
 import type { Cluster } from '../../../harness/index.ts'
 import { planRun } from '../../../harness/run/plan.ts'
-import downgrade from '../../downgrade.ts'
-import upgrade from '../../upgrade.ts'
+import version from './index.ts'
 
+const { upgrade, downgrade } = version.kinds
 const catalog = await loadCatalog()
 const plan = (more: object) =>
   planRun(

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import type { Part } from '../part.ts'
 import { digest, root } from '../sources.ts'
 
-const LOCKSTEP = join(root, 'harness/backends/lockstep')
+const BACKEND = join(root, 'harness/backends/virtual-time')
 
-const listFiles = (...names: readonly string[]) => names.map((name) => `${name}.lockstep.test.ts`)
+const listFiles = (...names: readonly string[]) => names.map((name) => `${name}.virtual-time.test.ts`)
 
 /** These tests take minutes, because the supervisor steps through 20,000 instructions of each loop. */
 const LOOPS = 'would spin|a thread that loops'
@@ -37,7 +37,7 @@ const CHECKS = {
 
 /** The test files that these arguments name. */
 const listTests = (args: readonly string[]): readonly string[] =>
-  [LOCKSTEP, import.meta.dirname].flatMap((folder) =>
+  [BACKEND, import.meta.dirname].flatMap((folder) =>
     readdirSync(folder, { recursive: true, encoding: 'utf8' })
       .filter((file) => args.some((word) => word.endsWith('.test.ts') && file.endsWith(word)))
       .map((file) => join(folder, file)),

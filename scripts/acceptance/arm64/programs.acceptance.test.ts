@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { describe, expect, test } from 'vitest'
-import { FIXED_VARIABLES } from '../../../harness/backends/lockstep/program-sandbox.ts'
+import { FIXED_VARIABLES } from '../../../harness/backends/virtual-time/program-sandbox.ts'
 import {
   openJournal,
   runBranch,
   SHARED,
-} from '../../../harness/backends/lockstep/testing/branches.ts'
+} from '../../../harness/backends/virtual-time/testing/branches.ts'
 import { seconds } from '../../../harness/base/clock.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'programs-'))

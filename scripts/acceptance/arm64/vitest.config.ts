@@ -6,7 +6,7 @@ export default defineConfig({
   test: {
     root: join(import.meta.dirname, '../../..'),
     include: [
-      'harness/backends/lockstep/**/*.lockstep.test.ts',
+      'harness/backends/virtual-time/**/*.virtual-time.test.ts',
       'scripts/acceptance/arm64/*.test.ts',
     ],
     server: { deps: { external: [/\/dist\//] } },

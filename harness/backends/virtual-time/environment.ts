@@ -1,0 +1,186 @@
+/** `--backend virtual-time`: the clock of a run whose nodes run under the supervisor, and the check whether this host can do that. */
+import { dirname } from 'node:path'
+import { seconds } from '../../base/clock.ts'
+import { EnvironmentError, messageOf } from '../../base/errors.ts'
+import { whyNotSupportedLinux } from '../../base/platform.ts'
+import type { ClusterRequest, ConnectionMonitor, Environment, RunningCluster } from '../cluster.ts'
+import type { RunControls } from '../controls.ts'
+import { EventStorm, Scheduler } from '../shared/simulated/scheduler.ts'
+import { ensureSupervisor } from './build.ts'
+import { Capture } from './capture/capture.ts'
+import { ExecutedCodeTracker } from './code/watch.ts'
+import { KernelDifferenceLog } from './differences.ts'
+import type { Journal } from './journal.ts'
+import type { DiskRules } from './nodes.ts'
+import { Supervisor } from './supervisor.ts'
+
+/** The virtual time that a run may take beyond its time limit, to start and to recover. */
+const OVERTIME_S = 1800
+/** A virtual second with more events would take minutes. */
+const MAX_EVENTS_PER_SECOND = 2_000_000
+
+export interface SupervisedRun {
+  readonly seed: number
+  readonly timeLimitS: number
+  readonly startDate?: Date | undefined
+  /** Returns the advice for what the supervisor cannot run. */
+  readonly advise: () => string
+  readonly controls: RunControls
+  /** Lets the run share its beginning with earlier ones. */
+  readonly journal?: Journal | undefined
+  readonly diskRules: DiskRules
+}
+
+/** What a cluster on virtual time gets from its environment. */
+export interface World {
+  readonly clock: Scheduler
+  readonly supervisor: Supervisor
+  readonly diskRules: DiskRules
+  /** Its `lost` aborts after `giveUp`. */
+  readonly contact: ConnectionMonitor
+  /** Undefined unless the run is recorded. */
+  readonly record: RunControls['record']
+  /** Undefined unless the run is captured. The cluster must call `attach`. */
+  readonly capture: Capture | undefined
+  /** The cluster must call `watch` before any process tree starts. */
+  readonly code: ExecutedCodeTracker
+  /** Ends the run without a verdict. @param reason a sentence about what the supervisor cannot run */
+  giveUp(reason: string): void
+  /** The listener gets a new seed when the run branches. The cluster should draw its delays from that seed from then on. */
+  onBranch(listener: (seed: number) => void): void
+}
+
+/**
+ * Builds and starts a supervisor, and returns the environment that runs on its clock. The cluster's `down` must close the
+ * supervisor.
+ * @param hasRights whether a node could elsewhere make the calls that an ordinary container refuses
+ * @throws EnvironmentError if this host cannot run the supervisor
+ */
+export const supervisedEnvironment = async (
+  { seed, timeLimitS, startDate, advise, controls, journal, diskRules }: SupervisedRun,
+  createCluster: (world: World, request: ClusterRequest) => RunningCluster,
+  hasRights: (node: string) => boolean = () => true,
+): Promise<Environment> => {
+  const executable = await ensureSupervisor()
+  const clock = new Scheduler(seconds(timeLimitS + OVERTIME_S), MAX_EVENTS_PER_SECOND)
+  const loss = new AbortController()
+  const contact = { lost: loss.signal, watch: () => () => {}, confirm: async () => {} }
+  const giveUp = (reason: string): void => {
+    // The other nodes would probably get stuck, too, and each would use up the watchdog's limit.
+    clock.companion = undefined
+    loss.abort(new EnvironmentError(`${reason}${advise()}`, 'abandoned'))
+  }
+  return {
+    clock,
+    drive: (work) =>
+      clock.run(work).catch((error: unknown) => {
+        // In real time the system would merely be slow, so a storm proves nothing here.
+        if (error instanceof EventStorm) giveUp(`the nodes caused ${error.message}`)
+        throw loss.signal.reason ?? error
+      }),
+    up: async (request) => {
+      const { traceFile, branch, stop, record } = controls
+      const differences = new KernelDifferenceLog(hasRights, advise)
+      const options = {
+        executable,
+        seed,
+        startDate,
+        traceFile,
+        journal,
+        onDifference: differences.add.bind(differences),
+      }
+      const supervisor = await clock.standStill(Supervisor.start(clock, options))
+      const { signal } = request
+      if (signal.aborted) supervisor.limitTurns(signal.reason)
+      else signal.addEventListener('abort', () => supervisor.limitTurns(signal.reason))
+      const onBranch = (listener: (seed: number) => void): void =>
+        void (branch && clock.at(branch.atNs, () => listener(branch.seed)))
+      onBranch((other) => supervisor.reseed(other))
+      const code = new ExecutedCodeTracker(supervisor, clock, controls)
+      const capture = controls.isCaptured ? new Capture(supervisor) : undefined
+      const watchers = { record, capture, code }
+      const world = { clock, supervisor, diskRules, contact, ...watchers, giveUp, onBranch }
+      const watched = code.attach(differences.attach(createCluster(world, request)))
+      const cluster = markWhenReady(watched, supervisor)
+      if (stop)
+        stopAt(stop.atNs, { stop, world, cluster, signal, onError: (why) => loss.abort(why) })
+      return cluster
+    },
+  }
+}
+
+/** A run begins to watch its nodes when the cluster is set up. */
+const markWhenReady = (cluster: RunningCluster, supervisor: Supervisor): RunningCluster => ({
+  ...cluster,
+  watchNodes: (observe) => {
+    supervisor.markReady()
+    return cluster.watchNodes!(observe)
+  },
+})
+
+interface Stopping {
+  readonly stop: NonNullable<RunControls['stop']>
+  readonly world: World
+  readonly cluster: RunningCluster
+  readonly signal: AbortSignal
+  onError(error: unknown): void
+}
+
+const stopAt = (ns: number, stopping: Stopping): void => {
+  const { stop, cluster, signal, onError } = stopping
+  const { clock, supervisor } = stopping.world
+  const visit = async (): Promise<void> => {
+    clock.companion = undefined
+    const nodes = await supervisor.release()
+    const saveLogs = async (folder: string): Promise<void> => {
+      await cluster.saveLogs(folder)
+      await cluster.saveTraffic?.(folder)
+    }
+    const nextNs = await stop.visit({ nodes, saveLogs })
+    signal.throwIfAborted()
+    clock.companion = supervisor
+    if (nextNs !== undefined) stopAt(nextNs, stopping)
+  }
+  clock.at(ns, () => clock.standStill(visit().catch(onError)))
+}
+
+let obstacle: Promise<string | undefined> | undefined
+
+/** Runs a trial process tree, once per process. Returns why that fails, as a sentence without its subject, or else undefined. */
+export const whyNoVirtualTime = (): Promise<string | undefined> => {
+  obstacle ??= Promise.resolve(whyNotSupportedLinux()).then(
+    (why) =>
+      why ?? runTrial('sandbox').catch((error) => `does not work here (${messageOf(error)})`),
+  )
+  return obstacle
+}
+
+let serverObstacle: Promise<string | undefined> | undefined
+
+/** The same for real systems. Their trial process tree runs in a jail, which needs an overlay mount and more namespaces. */
+export const whyNoSupervisedServers = (): Promise<string | undefined> => {
+  serverObstacle ??= whyNoVirtualTime().then(
+    (why) =>
+      why ??
+      runTrial('jail').catch((error) => `cannot run real systems here (${messageOf(error)})`),
+  )
+  return serverObstacle
+}
+
+const runTrial = async (place: 'sandbox' | 'jail'): Promise<undefined> => {
+  const clock = new Scheduler(seconds(1))
+  const executable = await ensureSupervisor()
+  const supervisor = await Supervisor.start(clock, { executable, seed: 0 })
+  // The supervisor's folder stands in for an image, because both are in the cache.
+  if (place === 'jail') supervisor.createJail(0, 'trial', { image: dirname(executable) })
+  let errors = ''
+  const exit = new Promise((onExit) => {
+    const onOutput = (_: number, bytes: Buffer) => (errors += bytes)
+    const tree = { node: 0, argv: ['/missing'], env: {}, folder: '/' }
+    const onStuck = (reason: string) => (errors += `a process tree ${reason}`)
+    supervisor.startTree(tree, { onOutput, onStuck, onExit })
+  })
+  // The sandbox is empty. So a process tree that gets as far as `execve` exits with the code of a missing command.
+  const code = await clock.run(exit).finally(() => supervisor.close())
+  if (code !== 127) throw new Error(errors.trim() || 'a process tree cannot be traced')
+}

@@ -1,0 +1,276 @@
+/** Assembles a cluster of real servers under the supervisor, with its capabilities. */
+
+import { mkdir, writeFile } from 'node:fs/promises'
+import type { Observation } from '../../../../checkers/shared/fault-events.ts'
+import { omitUndefined } from '../../../../results/defined.ts'
+import { locateLog } from '../../../../results/store.ts'
+import { milliseconds, sleep } from '../../../base/clock.ts'
+import { succeeds } from '../../../base/promises.ts'
+import type { ReportedClock } from '../../../plugin/capabilities/clocks.ts'
+import type { PrintedLine } from '../../../plugin/capabilities/logs.ts'
+import type { Processes } from '../../../plugin/capabilities/processes.ts'
+import { CLIENTS } from '../../../plugin/capabilities/traffic.ts'
+import {
+  type ClusterRequest,
+  type ExitSubscription,
+  findNode,
+  type RunningCluster,
+} from '../../cluster.ts'
+import { AssertionLog } from '../../shared/assertions/log.ts'
+import {
+  addSdkFile,
+  findSdkFile,
+  hasTemplate,
+  loadSdkFile,
+} from '../../shared/assertions/sdk-records.ts'
+import { awaitReady } from '../../shared/ready.ts'
+import { Supervision } from '../../shared/supervision.ts'
+import type { World } from '../environment.ts'
+import { createSupervisedFaults, type SupervisedFaults } from '../faults.ts'
+import { findSignalNumber, NODE_MEMORY_GB } from '../supervisor.ts'
+import { type ClientProgram, GuestClients } from './clients.ts'
+import { toClusterNode } from './guest.ts'
+import { createJail, type Jail, type JailPlan } from './jail.ts'
+import { Links } from './links.ts'
+import { ServerNode } from './node.ts'
+import { SupervisedRequests } from './requests.ts'
+import { startInOrder } from './start-order.ts'
+
+export interface ClusterPlan {
+  /** The system's nodes, followed by its helpers. */
+  readonly jails: readonly JailPlan[]
+  /** The nodes that may run programs which the user has built. */
+  readonly ownNodes: readonly string[]
+  readonly program: ClientProgram
+  readonly seed: number
+}
+
+/** How long a system may take to report its clock. */
+const ASK_MS = 1000
+
+export const createServerCluster = (
+  world: World,
+  request: ClusterRequest,
+  plan: ClusterPlan,
+): RunningCluster => new ServerCluster(world, request, plan).describeWithAssertions()
+
+class ServerCluster {
+  private readonly all: readonly ServerNode[]
+  private readonly nodes: readonly ServerNode[]
+  private readonly helpers: readonly ServerNode[]
+  private readonly clients: GuestClients
+  private readonly clientPath: string | undefined
+  private readonly faults: SupervisedFaults
+  private readonly supervision: Supervision
+  private readonly processes: Processes
+  private readonly listeners = new Set<(line: PrintedLine) => void>()
+  private observe: ((observation: Observation) => void) | undefined
+  private hasStarted = false
+  private readonly assertions = new AssertionLog()
+
+  constructor(
+    private readonly world: World,
+    private readonly request: ClusterRequest,
+    { jails, ownNodes, program, seed }: ClusterPlan,
+  ) {
+    this.clientPath = program.sandbox?.env.PATH
+    this.all = jails.map(
+      (plan) =>
+        new ServerNode(plan, createJail(world.supervisor, plan, jails), {
+          ...world,
+          // If the read fails, so does the next batch.
+          onStart: (jail) => void succeeds(this.readAssertions(plan.peer.name, jail)),
+          onLine: (line) => {
+            for (const listener of this.listeners) listener(line)
+          },
+          onExit: (exit) => this.observe && this.supervision.handleExit(exit, this.observe),
+        }),
+    )
+    this.nodes = this.all.slice(0, request.system.members(request.nodes).length)
+    this.helpers = this.all.slice(this.nodes.length)
+    this.supervision = new Supervision(
+      world.clock,
+      this.all.map((node) => ({
+        ...node.plan.spec.settings,
+        name: node.name,
+        isHelper: this.helpers.includes(node),
+        start: () => node.start(),
+      })),
+    )
+    this.processes = this.supervision.wrap(this.describeProcesses())
+    world.code.watch(
+      this.nodes.map(({ name, jail }) => ({
+        name,
+        isOwn: ownNodes.includes(name),
+        root: jail.root,
+      })),
+    )
+    const listPeers = (nodes: readonly ServerNode[]) => nodes.map(({ plan }) => plan.peer)
+    const layout = { nodes: listPeers(this.nodes), helpers: listPeers(this.helpers) }
+    this.clients = new GuestClients(world, program, layout, {
+      exec: ({ node, argv }) => findNode(this.all, node).exec(argv),
+      argv: async (node) => findNode(this.all, node).jail.tree.argv,
+    })
+    this.faults = createSupervisedFaults(
+      { ...world, processes: this.processes, names: this.nodes.map(({ name }) => name) },
+      {
+        ...request,
+        seed,
+        locateData: (node) => findNode(this.nodes, node).jail.locateDisk(),
+        askTime: (node) => this.askForTime(node),
+      },
+    )
+  }
+
+  describeWithAssertions(): RunningCluster {
+    const cluster = this.describe()
+    const captured = this.world.capture?.attach(cluster, this.jailNames) ?? cluster
+    return this.assertions.attach(captured, async () => {
+      await Promise.all(this.all.map(({ name, jail }) => this.readAssertions(name, jail)))
+    })
+  }
+
+  private get jailNames(): readonly string[] {
+    return [...this.all.map(({ name }) => name), CLIENTS]
+  }
+
+  private async readAssertions(node: string, { root }: Jail): Promise<void> {
+    const { system, hasAssertions } = this.request
+    const { supervisor } = this.world
+    if (!hasAssertions && !hasTemplate(system)) return
+    const file = root + findSdkFile(system)
+    const load = () => loadSdkFile(supervisor.toHostPath(file), supervisor.toHostPath(root))
+    await supervisor.readFiles(file, load, (loaded) => addSdkFile(this.assertions, node, loaded))
+  }
+
+  private describe(): RunningCluster {
+    const { all, nodes, helpers, clients, listeners } = this
+    const { supervisor, clock, contact } = this.world
+    const { system } = this.request
+    const links = new Links(supervisor, clock, this.jailNames)
+    return {
+      nodes: nodes.map(({ plan }) => toClusterNode(plan.peer)),
+      helpers: helpers.map(({ plan }) => toClusterNode(plan.peer)),
+      ...omitUndefined({ spareDisks: system.spareDisks }),
+      facts: {
+        cluster: 'made of processes on virtual time',
+        memory: `${NODE_MEMORY_GB} GB for each node`,
+        ...omitUndefined({ path: this.clientPath }),
+        image: [...new Set(all.map(({ plan }) => plan.image.name))].join(', '),
+      },
+      contact,
+      clients: clients.replace(system.clients),
+      setUp: (request, signal) => clients.setUp(request, signal),
+      network: links,
+      traffic: links.traffic,
+      readLink: (link) => links.readUse(link),
+      requests: new SupervisedRequests(this.world, this.jailNames),
+      processes: this.processes,
+      ...this.faults,
+      logs: {
+        follow: async (listener) => {
+          listeners.add(listener)
+          return () => listeners.delete(listener)
+        },
+      },
+      uptimeMs: () => clock.now() / 1e6,
+      sleep: (ms, signal) => sleep(clock, milliseconds(ms), signal),
+      exec: async (node, argv) => findNode(all, node).exec(argv),
+      primaries: () => clients.rpc.call('primaries', undefined).catch(() => []),
+      awaitReady: (deadlineMs, signal) => this.awaitReady(deadlineMs, signal),
+      watchNodes: (observe) => this.watchNodes(observe),
+      readOutput: async (node) => findNode(all, node).readOutput(),
+      saveLogs: async (folder) => {
+        await mkdir(folder, { recursive: true })
+        const logs = clients.log.count > 0 ? [...all, { name: CLIENTS, log: clients.log }] : all
+        for (const { name, log } of logs)
+          await writeFile(locateLog(folder, name), log.format(supervisor.startDate))
+      },
+      down: async () => void (await supervisor.close()),
+    }
+  }
+
+  private watchNodes(observe: (observation: Observation) => void): ExitSubscription {
+    this.observe = observe
+    const { supervisor, clock } = this.world
+    this.supervision.startSchedules(supervisor.startDate.getTime() + clock.now() / 1e6, observe)
+    for (const { lastExit, plan } of this.all)
+      if (lastExit && plan.spec.settings?.restart) this.supervision.handleExit(lastExit, observe)
+    const stop = (): void => {
+      this.observe = undefined
+      this.supervision.stop()
+    }
+    return { stop }
+  }
+
+  private async awaitReady(deadlineMs: number, signal: AbortSignal): Promise<void> {
+    const { nodes, helpers } = this
+    const { clock } = this.world
+    const { systemName, progress } = this.request
+    const isStart = !this.hasStarted
+    this.hasStarted = true
+    if (isStart) await startInOrder(this.all, { clock, signal, progress })
+    const ask = (either: AbortSignal) => this.clients.rpc.call('ready', undefined, either)
+    await awaitReady({
+      systemName,
+      progress,
+      clock,
+      nodes,
+      helpers,
+      isStart,
+      deadlineMs,
+      signal,
+      ask,
+    })
+    if (!isStart) return
+    // A power failure must not lose the files that were written during the setup.
+    this.faults.disks?.writeBack(nodes.map(({ name }) => name))
+    this.faults.disks?.startRecording()
+  }
+
+  private describeProcesses(): Processes {
+    const pick = (name: string): ServerNode => findNode(this.nodes, name)
+    const onEach =
+      (work: (node: ServerNode) => unknown) =>
+      async (names: readonly string[]): Promise<void> =>
+        void (await Promise.all(names.map(pick).map(work)))
+    return {
+      kill: onEach((node) => node.kill()),
+      terminate: (names, graceMs) =>
+        Promise.all(names.map((name) => pick(name).terminate(graceMs))),
+      start: onEach((node) => node.start()),
+      pause: onEach((node) => node.setPaused(true)),
+      resume: onEach((node) => node.setPaused(false)),
+      state: (name) => pick(name).readState(),
+      list: (name) => pick(name).listProcesses(),
+      signal: async (pids, signal) => {
+        for (const pid of pids)
+          this.world.supervisor.send('signal_process', { pid, signal: findSignalNumber(signal) })
+      },
+      wipe: onEach((node) => {
+        node.wipe()
+        this.faults.disks?.writeBack([node.name])
+      }),
+      isWiped: (name) => pick(name).isWiped(),
+    }
+  }
+
+  private async askForTime(node: string): Promise<ReportedClock | undefined> {
+    const { clock, supervisor } = this.world
+    const late = new AbortController()
+    const cancel = clock.after(milliseconds(ASK_MS), () => late.abort())
+    const beforeMs = clock.now() / 1e6
+    // A node that is stopped or partitioned does not answer.
+    const reported = await this.clients.rpc
+      .call('wallTime', node, late.signal)
+      .catch(() => undefined)
+    cancel()
+    const halfMs = (clock.now() / 1e6 - beforeMs) / 2
+    return (
+      reported && {
+        offsetMs: reported.ms - supervisor.startDate.getTime() - beforeMs - halfMs,
+        withinMs: reported.withinMs + halfMs,
+      }
+    )
+  }
+}

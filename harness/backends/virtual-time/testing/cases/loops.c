@@ -1,0 +1,49 @@
+/* Threads that loop without a system call. spin.virtual-time.test.ts runs them. */
+#include "cases.h"
+
+static volatile bool is_set;
+
+static void *set_later(void *unused) {
+  sleep_ms(BRIEF);
+  is_set = true;
+  return unused;
+}
+
+SOLO_CASE(spin_for_a_flag) {
+  for (int round = 0; round < 3; round++) {
+    is_set = false;
+    start_thread(set_later);
+    while (!is_set) continue;
+    printf("%ld\n", read_ns(CLOCK_MONOTONIC));
+  }
+}
+
+/* The count shows at which pass the supervisor has stopped the loop. */
+SOLO_CASE(spin_and_count) {
+  unsigned long rounds = 0;
+  start_thread(set_later);
+  while (!is_set) __atomic_add_fetch(&rounds, 1, __ATOMIC_SEQ_CST);
+  printf("%lu\n", rounds);
+}
+
+SOLO_CASE(spin_for_a_signal) {
+  catch_signal(SIGALRM, 0);
+  ualarm(BRIEF * 1000, 0);
+  while (!caught) continue;
+  printf("%ld\n", read_ns(CLOCK_MONOTONIC));
+}
+
+static void calibrate(long ns) {
+  for (long repeats = 16, took = 0; took < ns; repeats *= 4) {
+    long start = read_ns(CLOCK_MONOTONIC);
+    for (volatile long i = 0; i < repeats; i++) continue;
+    took = read_ns(CLOCK_MONOTONIC) - start;
+  }
+}
+
+CASE(a_loop_can_grow_until_it_takes_two_microseconds) { calibrate(2000); }
+
+SOLO_CASE(calibrate_for_long) {
+  calibrate(100 * MS);
+  printf("%ld\n", read_ns(CLOCK_MONOTONIC));
+}

@@ -1,0 +1,66 @@
+/** Follows the tutorial and the recipes for applications, each in a new folder. */
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { readGuide, runGuideStep } from '../../testing/guide.ts'
+import { installShop } from '../../testing/shop.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'schism-guides-'))
+afterAll(() => rmSync(root, { recursive: true, force: true }))
+
+/** A hunt and its minimizing take about four minutes of a processor, which other tests share. */
+const TIMEOUT_MS = 30 * 60_000
+
+const createProject = (): string => {
+  const folder = mkdtempSync(join(root, 'project-'))
+  mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
+  const bin = join(import.meta.dirname, '../../../bin/schism.mjs')
+  symlinkSync(bin, join(folder, 'node_modules/.bin/schism'))
+  return folder
+}
+
+const readSteps = (page: string) => readGuide(page).flatMap(({ steps }) => steps)
+
+test(
+  'the tutorial finds the double charge, shows its cause, and guards against it',
+  async () => {
+    let at = createProject()
+    const steps = readSteps('tutorials/application.md')
+    const fix = steps.findIndex(({ text }) => text.startsWith('sed '))
+    // The budget only allows for a slow machine.
+    const limits = ' hunt --budget 1h --shrink-runs 25 '
+    for (const step of steps.slice(0, fix))
+      at = await runGuideStep({ ...step, text: step.text.replace(' hunt ', limits) }, at)
+    const run = join(at, 'results/runs/latest')
+    const page = readFileSync(join(run, 'report.md'), 'utf8')
+    expect(page).toMatch(
+      /worker → payments #\d+: POST \/charges.*worker → payments #\d+: POST \/charges/s,
+    )
+    expect(page).toContain('the runs part here')
+    expect(existsSync(join(run, 'logs/traffic.pcap'))).toBe(true)
+    await runGuideStep({ text: 'npx schism replay findings/*/*   # exit code 1: duplicated' }, at)
+    for (const step of steps.slice(fix)) at = await runGuideStep(step, at)
+  },
+  TIMEOUT_MS,
+)
+
+test('the test in the README finds the double charge', async () => {
+  const at = createProject()
+  await installShop(at)
+  for (const step of readSteps('../README.md')) await runGuideStep(step, at)
+  const words = '--faults partition:payments-to-worker --time-limit 6 --backend virtual-time --seed 1'
+  const text = `BUGS=no-payment-key npx schism test app.schism.js ${words}   # exit code 1: duplicated`
+  await runGuideStep({ text }, at)
+})
+
+test(
+  'each recipe finds its mistake',
+  async () => {
+    let at = createProject()
+    const steps = readSteps('guides/recipes.md')
+    expect(steps.filter(({ text }) => text.includes('# exit code 1'))).toHaveLength(4)
+    for (const step of steps) at = await runGuideStep(step, at)
+  },
+  TIMEOUT_MS,
+)
