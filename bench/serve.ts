@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- serve [RUNS]`: times `schism serve` and `schism runs` on thousands of runs. Measures how long listing
+ * `npm run bench -- serve [RUNS]`: times `schism serve` and `schism show` on thousands of runs. Measures how long listing
  * the runs takes without an index, with an index on disk, and in a running server. The baseline reads every run's files.
  *
  * All runs are copies of one recorded run. Results are medians of several rounds.

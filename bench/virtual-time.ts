@@ -34,7 +34,9 @@ await withTempFolder(async (folder) => {
   const dropped = trials.filter(({ outcome }) => outcome !== 'valid').length
 
   const ETCD_S = 10
-  const test = 'test etcd --backend virtual-time --nodes 3 -w register --rate 50 --seed 1'.split(' ')
+  const test = 'test etcd --backend virtual-time --nodes 3 -w register --rate 50 --seed 1'.split(
+    ' ',
+  )
   // The first run fills the cache of images.
   await measure([...test, '--time-limit', '1'])
   const etcd = await measure([...test, '--time-limit', `${ETCD_S}`])

@@ -1,6 +1,6 @@
 /**
- * The package's public API: everything that a system, workload or fault imports from 'schism'. The interfaces are in
- * `plugin/`, one file per kind of plug-in. Nothing inside `harness/` imports this file. The build leaves exports that are
+ * The API of plug-ins: everything that a system, workload or fault imports. The interfaces are in `plugin/`, one file per kind
+ * of plug-in. Inside `harness/`, only `library/index.ts` imports this file, to publish it. The build leaves exports that are
  * marked as internal out of the package's types: they are for built-in plug-ins only.
  */
 export type { Anomaly, Checker, CheckerPlugin, Verdict } from '../checkers/core/checker.ts'

@@ -111,7 +111,8 @@ describe('import rules', () => {
   // Protocols reuse the systems' own clients for user-defined systems, and Maelstrom's workloads are made of ours.
   // Libraries in workers run beside the built-in databases.
   // `systems/index.ts` is not a system, but the public entry that lists them.
-  test('a system imports no other system, a fault no other fault', () => {
+  test('a system imports no other system, a group of faults no other group', () => {
+    // A group of faults shares its helpers.
     const unit = (path: string): string => path.split('/').slice(0, 2).join('/').replace('.ts', '')
     const wrong = product
       .filter(({ folder }) => ['systems', 'nemesis', 'workloads'].includes(folder))
@@ -151,7 +152,7 @@ const floors = [
   'library',
   'cli',
 ]
-/** The only files directly in `harness/`: the public API, and the command. */
+/** The only files directly in `harness/`: the API of plug-ins, and the command. */
 const entrances = ['harness/index.ts', 'harness/main.ts']
 
 const harnessFolder = (path: string): string | undefined => /^harness\/([^/]+)\//.exec(path)?.[1]
@@ -180,11 +181,11 @@ describe('the folders inside harness/', () => {
     expect(wrong).toEqual([])
   })
 
-  test('do not import the public API', () => {
-    const wrong = own.filter(({ imports }) =>
+  test('do not import the API of plug-ins, except to publish it', () => {
+    const users = own.filter(({ imports }) =>
       imports.some(({ from }) => from === 'harness/index.ts'),
     )
-    expect(wrong.map(({ path }) => path)).toEqual([])
+    expect(users.map(({ path }) => path)).toEqual(['harness/library/index.ts'])
   })
 
   test('plugin/ has types and constant tables only', () => {

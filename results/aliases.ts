@@ -6,7 +6,19 @@
 export const aliases = {
   /** Each with the words that replace it. */
   commands: { campaign: ['hunt', '--all'], runs: ['show'], diff: ['show'] },
-  options: { cluster: 'backend', consistency: 'promise', repeat: 'runs' },
+  /** Each with the text that comes before its value. */
+  options: {
+    bug: '--option=bug=',
+    cluster: '--backend=',
+    consistency: '--promise=',
+    repeat: '--runs=',
+  },
+  /** For the files that schism loads itself. */
+  entries: {
+    'schism/checkers': 'schism',
+    'schism/generators': 'schism',
+    'schism/workloads': 'schism',
+  },
   backends: { lockstep: 'virtual-time' },
   faults: {
     'clock-skew': 'clock-jump',
@@ -41,7 +53,9 @@ export const findAlias = <T>(table: Readonly<Record<string, T>>, name: unknown):
  * @param faults the faults of the run, whose names win over an alias
  */
 export const resolveFaultAlias = (text: string, faults: ReadonlyMap<string, unknown>): string =>
-  text.replace(/^[^:]*/, (name) => (faults.has(name) ? name : (findAlias(aliases.faults, name) ?? name)))
+  text.replace(/^[^:]*/, (name) =>
+    faults.has(name) ? name : (findAlias(aliases.faults, name) ?? name),
+  )
 
 /** Updates the backend of settings, whose field was once called `cluster`. Returns any other value unchanged. */
 export const resolveBackendAlias = (value: unknown): unknown => {

@@ -1,6 +1,6 @@
 /**
  * The record of a campaign, `results/runs/campaigns/NAME/campaign.json`. The campaign rewrites it every second, `schism serve` shows
- * it, and the next `schism campaign` of that name continues from it.
+ * it, and the next `schism hunt --all` of that name continues from it.
  */
 
 import { existsSync } from 'node:fs'

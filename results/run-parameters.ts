@@ -1,5 +1,5 @@
 /**
- * The parameters of a run, each declared once. This table generates the options of `schism test`, `hunt` and `campaign`, the
+ * The parameters of a run, each declared once. This table generates the options of `schism test` and `hunt`, the
  * entries of `schism.config.ts`, the fields of `run.json` and of findings, the command that repeats a run, and the table in
  * docs/guides/ci.md. Files have the same limits as the command line.
  *

@@ -38,8 +38,7 @@ if (isRelease) {
   run('docker', ['build', '--network', 'host', ...base, '--tag', image, '.'])
   // Docker's default profile forbids the supervisor's namespaces, so this also tries virtual time in the engine.
   const socket = '/var/run/docker.sock:/var/run/docker.sock'
-  const replay = 'replay etcd-stale-read --backend virtual-time --expect violation:stale-read'.split(
-    ' ',
-  )
+  const replay =
+    'replay etcd-stale-read --backend virtual-time --expect violation:stale-read'.split(' ')
   run('docker', ['run', '--rm', '--volume', socket, '--workdir', '/work', image, ...replay])
 }

@@ -12,7 +12,13 @@ import {
   type OptionDeclaration,
   type OptionDeclarations,
 } from '../checkers/core/options.ts'
-import { type Catalog, findPlugInFile, loadCatalog } from '../harness/base/catalog.ts'
+import {
+  type Catalog,
+  findPlugInFile,
+  listKinds,
+  loadCatalog,
+  loadFaultGroups,
+} from '../harness/base/catalog.ts'
 import { listWorkloadsWithClient } from '../harness/run/choose-workload.ts'
 import {
   parameterNames,
@@ -71,7 +77,6 @@ const describePlugIns = async (catalog: Catalog): Promise<string> => {
       catalog.programWorkloads,
       ({ options }) => options,
     ),
-    ...fold('faults', catalog.faults),
     ...fold('templates of fault schedules', catalog.templates),
     ...fold('checkers', catalog.checkers),
     ...foldOptions('checkers', catalog.checkers, ({ configurable }) => configurable?.options),
@@ -119,15 +124,21 @@ const foldOptions = <P>(
 /** The median injection latency of each fault in ms, written by `npm run bench -- faults --write`. */
 const latencyFile = join(folder, 'fault-latency.json')
 
-const describeFaults = ({ faults }: Catalog): string => {
+const faultGroups = await loadFaultGroups()
+
+const describeFaults = (): string => {
   const measured: Readonly<Record<string, number>> = existsSync(latencyFile)
     ? JSON.parse(readFileSync(latencyFile, 'utf8'))
     : {}
+  const faults = faultGroups.flatMap(({ group, name, fault }) =>
+    listKinds(name, fault).map((kind) => [group, ...kind] as const),
+  )
   const latency = (name: string): string =>
     measured[name] === undefined ? '' : `${measured[name]} ms`
   return formatTable(
-    ['fault', 'what it does', 'verified by', 'needs', 'installed in'],
-    [...faults].map(([name, { summary, needs, evidence }]) => [
+    ['group', 'fault', 'what it does', 'verified by', 'needs', 'installed in'],
+    faults.map(([group, name, { summary, needs, evidence }]) => [
+      group,
       `\`${name}\``,
       summary,
       evidence,

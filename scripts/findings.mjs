@@ -45,8 +45,7 @@ const huntBug = async (system, bug) => {
   const document = await runSchismAsJson(
     'hunt',
     system,
-    '--bug',
-    bug,
+    `--option=bug=${bug}`,
     // These findings must prove that the checkers find the bug, without help from inside the system.
     ...['--assertions', 'off'],
     ...options,

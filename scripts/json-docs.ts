@@ -97,7 +97,7 @@ const INTRODUCTION = [
 const EVENTS_SECTION = [
   '## Events of schism ci',
   '',
-  '`schism ci --events` prints these events while the tests run, one JSON object per line. They are also in `events.ndjson`. Each has',
+  'While the tests run, `schism ci` writes these events to `events.ndjson`, one JSON object per line. Each has',
   'the fields `version`, `tMs` (time since the start) and `event`:',
   '',
   ...formatTable(

@@ -6,7 +6,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { CONDA_NODE, nameBundlerBinding } from '../harness/backends/virtual-time/in-engine/image.ts'
 import { openEngine } from '../harness/backends/shared/engine/engine.ts'
 import {
   condaLockKey,
@@ -15,6 +14,7 @@ import {
   readPins,
 } from '../harness/backends/shared/engine/pins.ts'
 import { findImageSource, toCondaPlatform } from '../harness/backends/shared/engine/processor.ts'
+import { CONDA_NODE, nameBundlerBinding } from '../harness/backends/virtual-time/in-engine/image.ts'
 import { loadCatalog } from '../harness/base/catalog.ts'
 import { messageOf } from '../harness/base/errors.ts'
 import { withTempFolder } from '../harness/base/temp-folder.ts'

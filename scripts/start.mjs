@@ -8,7 +8,7 @@ import { setUp, tryToRun } from './setup.mjs'
 const real =
   'test redis-sentinel --workload set --faults partition --time-limit 30 --expect violation:lost'
 const simulated =
-  'hunt raft --backend sim --bug RA3 --faults partition --expect violation:stale-read'
+  'hunt raft --backend sim --option bug=RA3 --faults partition --expect violation:stale-read'
 
 /**
  * The built module that checks whether containers work. It is imported by URL, so that the type checker does not follow it

@@ -26,7 +26,7 @@ jobs:
       - run: npm ci --ignore-scripts --no-audit --no-fund
       - run: npm run build
       - name: Find a seeded bug in a simulation
-        run: node bin/schism.mjs hunt raft --bug RA3 --faults partition --expect violation:stale-read
+        run: node bin/schism.mjs hunt raft --option bug=RA3 --faults partition --expect violation:stale-read
       - name: Test a program
         run: node bin/schism.mjs test --program examples/program/node.mjs --workload broadcast --faults partition
       - run: npm test -- --no-build

@@ -158,7 +158,7 @@ export const unlimited: Limits = { exceeded: () => undefined }
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { type Checker, History, unlimited } from 'schism/checkers'
+ * import { type Checker, History, unlimited } from 'schism'
  *
  * const noNegativeRead: Checker = (history) => {
  *   const reads = [...history.operations()].filter(({ invoke, outcome }) => invoke.f === 'read' && outcome === 'ok')

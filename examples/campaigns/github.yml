@@ -42,7 +42,7 @@ jobs:
           path: results/runs/campaigns
           key: campaign-${{ github.run_id }}
           restore-keys: campaign-
-      - run: npx schism campaign ./my-system.ts --queue "$SCHISM_QUEUE" --budget 170m
+      - run: npx schism hunt ./my-system.ts --all --queue "$SCHISM_QUEUE" --budget 170m
       - if: always()
         uses: actions/cache/save@v4
         with:

@@ -130,14 +130,26 @@ test.each<readonly [RunRequirements, BackendName, string]>([
     'docker',
     'cannot trigger a fault on messages of raft; use --backend sim',
   ],
-  [{ target: named('mysql-group') }, 'virtual-time', 'cannot run mysql-group; use --backend docker'],
-  [{ target: own.fixed }, 'virtual-time', 'cannot give nodes fixed addresses; use --backend docker'],
+  [
+    { target: named('mysql-group') },
+    'virtual-time',
+    'cannot run mysql-group; use --backend docker',
+  ],
+  [
+    { target: own.fixed },
+    'virtual-time',
+    'cannot give nodes fixed addresses; use --backend docker',
+  ],
   [
     { target: own.program, nodes: 201 },
     'virtual-time',
     'runs at most 200 nodes; use --backend programs',
   ],
-  [{ target: own.program }, 'docker', 'cannot be combined with --program; use --backend virtual-time'],
+  [
+    { target: own.program },
+    'docker',
+    'cannot be combined with --program; use --backend virtual-time',
+  ],
   [{ target: own.hosts }, 'sim', 'cannot be combined with --hosts; leave --backend out'],
 ])('refusal %# says why, and where to go', (demand, backend, message) => {
   expect(findRefusal(demand, backend)).toBe(`--backend ${backend}: ${message}`)

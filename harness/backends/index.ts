@@ -4,9 +4,9 @@ import type { BackendName } from '../../results/backends.ts'
 import type { Backend, ProbeRequest } from './backend.ts'
 import { dockerBackend } from './docker/backend.ts'
 import { hostsBackend } from './hosts/backend.ts'
-import { virtualTimeBackend } from './virtual-time/backend.ts'
 import { programsBackend } from './programs/backend.ts'
 import { simBackend } from './sim/backend.ts'
+import { virtualTimeBackend } from './virtual-time/backend.ts'
 
 /** In order of preference. */
 export const backends: Readonly<Record<BackendName, Backend>> = {

@@ -86,7 +86,7 @@ export const seconds = (s: number): number => s * 1e9
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { milliseconds } from 'schism/generators'
+ * import { milliseconds } from 'schism'
  *
  * assert.equal(milliseconds(2), 2_000_000)
  * ```

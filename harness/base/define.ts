@@ -66,9 +66,7 @@ export const defineSystem = <const O extends Options>(
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { defineWorkload, random, type SetCall } from 'schism'
- * import { loadCheckers } from 'schism/checkers'
- * import { dryRun, iterate, readByAll } from 'schism/generators'
+ * import { defineWorkload, random, type SetCall, loadCheckers, dryRun, iterate, readByAll } from 'schism'
  *
  * const checkers = await loadCheckers({ model: 'set' })
  * const adds = defineWorkload({

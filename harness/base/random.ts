@@ -55,7 +55,7 @@ export const deriveFromInt = (int: Random['int']): Pick<Random, 'pick' | 'shuffl
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { stream } from 'schism/generators'
+ * import { stream } from 'schism'
  *
  * const dice = stream(42)
  * const [first, rest] = dice.int(1, 6)

@@ -21,17 +21,18 @@ test('a campaign counts one bug as one finding, and the next session closes it w
   const play = async (...more: readonly string[]) => {
     const options = ['-w', 'register', '-f', 'partition', '--nodes', '3', '--time-limit', '3']
     const { exitCode, stdout, stderr } = await schism(
-      'campaign',
+      'hunt',
       'raft',
+      '--all',
       ...options,
       '--json',
       ...more,
     )
     const document = JSON.parse(stdout)
-    expect(jsonOutputSchemas.campaign!.parse(document)).toEqual(document)
+    expect(jsonOutputSchemas.hunt!.parse(document)).toEqual(document)
     return { exitCode, stderr, ...(document.campaign as CampaignRecord) }
   }
-  const first = await play('--bug', 'RA4', '--runs', '12', '--shrink-runs', '40', '--jobs', '1')
+  const first = await play('-o', 'bug=RA4', '--runs', '12', '--shrink-runs', '40', '--jobs', '1')
   expect([first.exitCode, first.findings.length]).toEqual([1, 1])
   expect(first.findings[0]!.count).toBeGreaterThan(3)
   const second = await play('--runs', '2')
@@ -43,7 +44,7 @@ test('a campaign counts one bug as one finding, and the next session closes it w
   )
   expect(second.outcomes).toEqual({ ...first.outcomes, valid: first.outcomes.valid + 2 })
   expect(second.exitCode).toBe(0)
-  expect((await schism('campaign', 'chain', '--campaign', 'raft')).exitCode).toBe(254)
+  expect((await schism('hunt', 'chain', '--campaign', 'raft')).exitCode).toBe(254)
 })
 
 /** Returns the source of a Maelstrom program that generates ids. The ids are unique only if `id` includes the node's name. */

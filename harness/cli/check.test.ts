@@ -326,7 +326,6 @@ describe('schism check on several files', () => {
       ['--model', 'regster'],
       /unknown model "regster"; did you mean "register"\?/,
     ],
-    ['an unknown format', ['--format', 'ednn'], /format/],
   ])('exits with 254 and one error line for %s', async (_, args, message) => {
     const { exitCode, stderr, stdout } = await schism('check', refused, stale, ...args)
     expect(stderr).toMatch(message)

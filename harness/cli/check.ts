@@ -92,17 +92,7 @@ type CheckArguments = Arguments<typeof positional & typeof options>
 export const checkCommand = defineCommand({
   positional,
   options,
-  common: [
-    'model',
-    'promise',
-    'format',
-    'workload',
-    'initial',
-    'follow',
-    'check-timeout',
-    'memory',
-    'json',
-  ],
+  common: ['model', 'promise', 'workload', 'initial', 'follow', 'check-timeout', 'memory', 'json'],
   examples: [
     ['check latest', 'the last run again, with the current checkers'],
     ['check history.edn --model cas-register --initial 0', 'a history from Jepsen'],

@@ -69,7 +69,7 @@ describe('a matrix with one case of each outcome', () => {
     expect(config).toBe('schism.config.json')
     const env = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: stepSummary }
     // One case ends the process of its run.
-    ended = await start(['ci', '--output', 'all', '--events', '--jobs', '1'], env, true)
+    ended = await start(['ci', '--output', 'all', '--jobs', '1'], env, true)
     cases = recordIn('all').cases
   })
 
@@ -112,10 +112,11 @@ describe('a matrix with one case of each outcome', () => {
     expect(filesOf(cases[1]!)).toEqual(whole.toSorted())
   })
 
-  test('prints the same JSON events as the event file', () => {
-    const lines = ended.stdout.split('\n')
+  test('writes its events to a file', () => {
+    const lines = readFileSync(join(folder, 'all', 'events.ndjson'), 'utf8')
+      .trimEnd()
+      .split('\n')
     const events = lines.map((line) => JSON.parse(line))
-    expect(readFileSync(join(folder, 'all', 'events.ndjson'), 'utf8').trimEnd()).toBe(ended.stdout)
     expect(events.every(({ version, tMs }) => version === 1 && tMs >= 0)).toBe(true)
     expect(events[0]).toMatchObject({ event: 'begin', cases: 8, matrix: 8 })
     expect(events.at(-1)).toMatchObject({ event: 'end', code: 1, counts: { passed: 2, error: 3 } })
@@ -180,15 +181,15 @@ test('shards are merged, and a missing one is an error', async () => {
 
 test('Ctrl-C keeps the results so far, writes the reports and returns 130', async () => {
   const config = configOf('long.json', { runs: [{ ...runs.valid, seeds: 200 }] })
-  const args = ['ci', config, '--output', 'interrupted', '--events', '--jobs', '1']
+  const args = ['ci', config, '--output', 'interrupted', '--jobs', '1']
   const running = execa('node', [bin, ...args], {
     reject: false,
     cwd: folder,
     env: { DOCKER_HOST: 'unix:///nowhere/docker.sock' },
   })
   let isInterrupted = false
-  running.stdout.on('data', (text) => {
-    if (isInterrupted || !String(text).includes('"case-end"')) return
+  running.stderr.on('data', (text) => {
+    if (isInterrupted || !/passed/i.test(String(text))) return
     isInterrupted = true
     running.kill('SIGINT')
   })

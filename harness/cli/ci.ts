@@ -8,7 +8,6 @@ import { omitUndefined } from '../../results/defined.ts'
 import { runParameters } from '../../results/run-parameters.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { makeCases } from '../commands/ci/cases.ts'
-import { ciSettings } from '../commands/ci/config.ts'
 import { loadConfig } from '../commands/ci/file.ts'
 import { runMatrix } from '../commands/ci/matrix.ts'
 import { publishReports } from '../commands/ci/reports.ts'
@@ -17,7 +16,7 @@ import { hasContainerEngine, withExecutors } from '../commands/execution.ts'
 import { Progress } from '../run/progress.ts'
 import { defineCommand, warn } from './command.ts'
 import { createContext, executionOptions } from './execution.ts'
-import { parseOutputFormat, reportOptions } from './merge.ts'
+import { reportOptions } from './merge.ts'
 import { budgetOption, resolveQueueAddress } from './shared-options.ts'
 
 export const ciCommand = defineCommand({
@@ -29,7 +28,6 @@ export const ciCommand = defineCommand({
     },
   },
   options: {
-    ...ciSettings,
     budget: { ...budgetOption, usually: 'none; if it is too short, a sample of the tests runs' },
     shard: { type: 'text', summary: 'run only this part of the tests: 1/3, 2/3, …' },
     seed: { ...runParameters.seed, usually: '1' },
@@ -41,13 +39,8 @@ export const ciCommand = defineCommand({
     },
     ...executionOptions,
     ...reportOptions,
-    events: {
-      type: 'flag',
-      summary: 'print events while the tests run, one JSON object per line',
-      group: 'output',
-    },
   },
-  common: ['budget', 'shard', 'jobs', 'seed', 'backend', 'output', 'retries'],
+  common: ['budget', 'shard', 'jobs', 'seed', 'backend', 'output'],
   examples: [
     ['ci', 'all tests of ./schism.config.ts'],
     ['ci gate.config.json --budget 10m', 'a gate for pull requests'],
@@ -58,13 +51,9 @@ export const ciCommand = defineCommand({
     ['ci --queue redis://queue.internal', 'on all machines that run "schism worker"'],
   ],
   async run(args, signal) {
-    const format = parseOutputFormat(args)
     const { path: source, config: written, resolvePath } = await loadConfig(args.config)
-    const { budget, unfinished, jobs, retries, again, seed, backend } = args
-    const config = {
-      ...written,
-      ...omitUndefined({ budget, unfinished, jobs, retries, again, seed, backend }),
-    }
+    const { budget, jobs, seed, backend } = args
+    const config = { ...written, ...omitUndefined({ budget, jobs, seed, backend }) }
     const shard = args.shard === undefined ? undefined : parseShard(args.shard)
     const catalog = await loadCatalog(undefined, ['systems', 'protocols'])
     const all = await makeCases({
@@ -77,14 +66,13 @@ export const ciCommand = defineCommand({
     })
     const cases = shard === undefined ? all : selectShard(all, shard)
     const folder = resolve(args.output)
-    const progress = new Progress(args.quiet || format !== 'text' ? 'quiet' : 'loud')
-    const print = format === 'events' ? (line: string) => console.log(line) : () => {}
+    const progress = new Progress(args.quiet || args.json ? 'quiet' : 'loud')
     const store = join(folder, ciFiles.runs)
     const context = createContext({ ...args, jobs: config.jobs }, store, signal, progress)
     const session = { title: `schism ci ${source}`, runs: cases.map(({ run }) => run) }
     const record = await withExecutors(context, session, ({ executor }) =>
-      runMatrix({ source, config, all, cases, shard, folder, executor, progress, print, signal }),
+      runMatrix({ source, config, all, cases, shard, folder, executor, progress, signal }),
     )
-    return publishReports(record, folder, format, process.env)
+    return publishReports(record, folder, args.json === true, process.env)
   },
 })

@@ -2,6 +2,7 @@
  * The command line. A command ends with conclusions or with an error, and `exitCodeOf` maps both to the exit code. No error
  * may escape: Node would exit with 1, which means "violation found".
  */
+import { aliases, findAlias } from '../../results/aliases.ts'
 import {
   type Conclusion,
   conclusionFromReason,
@@ -38,21 +39,26 @@ export const runCommandLine = async (
   }
 }
 
-/** Former names of options, which scripts may still use. */
-const FORMER_OPTIONS = new Map([
-  ['--cluster', '--backend'],
-  ['--consistency', '--promise'],
-])
-
-/** Replaces other spellings: `help test`, `version`, `-v`, and the former names of options. */
+/** Replaces other spellings: `help test`, `version`, `-v`, and the aliases of commands, options and backends. */
 const toStandardWords = ([first, ...rest]: readonly string[]): readonly string[] => {
   if (first === undefined) return []
-  if (first === 'help' && rest[0]?.startsWith('-') === false) return [rest[0], '--help']
+  if (first === 'help' && rest[0]?.startsWith('-') === false)
+    return toStandardWords([rest[0], '--help'])
   if (rest.length === 0 && ['version', '-v', '-V'].includes(first)) return ['--version']
-  return [first, ...rest].map((word) =>
-    word.replace(/^[^=]*/, (name) => FORMER_OPTIONS.get(name) ?? name),
-  )
+  const words: string[] = [...(findAlias(aliases.commands, first) ?? [first])]
+  for (let at = 0; at < rest.length; at++) {
+    const [, name, given] = /^--([^=]+)(?:=(.*))?$/s.exec(rest[at]!) ?? []
+    const start = name === 'backend' ? '--backend=' : findAlias(aliases.options, name)
+    const value = start && (given ?? (rest[at + 1]?.startsWith('-') ? undefined : rest[++at]))
+    if (start === undefined) words.push(rest[at]!)
+    else if (value === undefined) words.push(start.replace(/=.*/, ''))
+    else words.push(start + (start === '--backend=' ? resolveBackendNames(value) : value))
+  }
+  return words
 }
+
+const resolveBackendNames = (list: string): string =>
+  list.replaceAll(/[^,]+/g, (name) => findAlias(aliases.backends, name) ?? name)
 
 const carryOut = async (
   argv: readonly string[],

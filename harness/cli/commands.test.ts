@@ -80,15 +80,15 @@ describe('--json prints a document that matches its schema', () => {
   test.each([
     [
       'test',
-      ['test', 'raft', '--backend', 'sim', '--bug', 'RA3', '--time-limit', '1', '--repeat', '2'],
+      ['test', 'raft', '--backend', 'sim', '-o', 'bug=RA3', '--time-limit', '1', '--runs', '2'],
     ],
     ['hunt', ['hunt', 'raft', '--seeds', '1..2', '--time-limit', '2', '--jobs', '1']],
     ['check', ['check', 'history.jsonl', 'history.edn', '--witness']],
     ['check', ['check', `results/runs/${SAMPLE_ID}`]],
     ['convert', ['convert', 'history.edn', '--to', 'jsonl', '--output', 'converted.jsonl']],
-    ['runs', ['runs']],
-    ['show', ['show', '0038']],
-    ['diff', ['diff', '0038', '20261121T0457']],
+    ['show', ['show']],
+    ['show RUN', ['show', '0038']],
+    ['show RUN OTHER', ['show', '0038', '20261121T0457']],
     ['list', ['list']],
     ['doctor', ['doctor']],
     ['completion', ['completion', 'bash']],
@@ -101,7 +101,7 @@ describe('--json prints a document that matches its schema', () => {
 
   test('for a hunt that finds a violation', async () => {
     const args =
-      '--bug RA4 -w register -f partition --nodes 3 --rate 20 --time-limit 2 --shrink-runs 3 --jobs 1 --keep findings'.split(
+      '--option bug=RA4 -w register -f partition --nodes 3 --rate 20 --time-limit 2 --shrink-runs 3 --jobs 1 --keep findings'.split(
         ' ',
       )
     const { exitCode, stdout } = await schism('hunt', 'raft', ...args, '--json')
@@ -269,7 +269,7 @@ describe('the CLI', () => {
   })
 
   test('--quiet still prints results', async () => {
-    expect((await schism('runs', '--quiet', '--search', 'redis')).stdout).toBe(SAMPLE_ID)
+    expect((await schism('show', '--quiet')).stdout.split('\n')).toContain(SAMPLE_ID)
     const { stdout } = await schism('show', '20261121T0457', '--quiet')
     expect(stdout).toMatch(/^VIOLATION {2}redis-sentinel lost [^\n]*(\n {11}[^\n]*)?$/)
     expect((await schism('check', 'history.jsonl', '--quiet')).stdout).toMatch(/^VALID[^\n]*$/)
@@ -286,21 +286,16 @@ describe('the CLI', () => {
   })
 
   test.each([
-    [['runs', '--store', '/nowhere'], /nowhere is not a store: no such folder/],
+    [['show', '--store', '/nowhere'], /nowhere is not a store: no such folder/],
     [['serve', '--store', join(folder, 'history.jsonl')], /history\.jsonl is not a store/],
-    [['runs', '--outcome', 'vald'], /--outcome vald: unknown; did you mean "valid"\?/],
-    [['runs', '--since', 'soon'], /--since soon: expected a duration such as 2h/],
-    [['show', '1999', '--store', store], /no run "1999"; "schism runs" lists them/],
-    [
-      ['diff', 'latest'],
-      /^too few arguments: expected schism diff <run> <other>, as in "schism diff /,
-    ],
+    [['show', '1999', '--store', store], /no run "1999"; "schism show" lists them/],
+    [['replay'], /^too few arguments: expected schism replay <run>, as in "schism replay /],
     [['serve', '--port', '99999'], /--port 99999: expected an integer from 0 to 65535/],
     [['completion', 'tcsh'], /^completion tcsh: unknown; /],
     [['convert', 'history.edn', '--to', 'jsonl', '--json'], /--json: needs --output/],
     [['shwo', 'latest'], /unknown command "shwo"; did you mean "show"\?/],
-    [['runs', '--lmit', '5'], /unknown option --lmit; did you mean "--limit"\?/],
-    [['runs', '--colr', 'red'], /unknown option --colr; did you mean "--color"\?/],
+    [['show', '--stor', 'x'], /unknown option --stor; did you mean "--store"\?/],
+    [['show', '--colr', 'red'], /unknown option --colr; did you mean "--color"\?/],
     [['run', 'raft'], /^unknown command "run"; did you mean "test"\?$/],
     [['test', '--duration', '5'], /^unknown option --duration; did you mean "--time-limit"\?$/],
     [['test', '-seed', '5'], /^unknown option -seed; did you mean "--seed"\?$/],

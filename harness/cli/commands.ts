@@ -18,14 +18,9 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
     },
     hunt: {
       command: 'hunt [system]',
-      describe: 'search for bugs: execute many runs and minimize the first violation',
-      load: async () => (await import('./hunt.ts')).huntCommand,
-    },
-    campaign: {
-      command: 'campaign [system]',
       describe:
-        'hunt until the time is over, group violations by cause, and notice when they are fixed',
-      load: async () => (await import('./campaign.ts')).campaignCommand,
+        'search for bugs: execute many runs and minimize the first violation, or with --all each cause',
+      load: async () => (await import('./hunt.ts')).huntCommand,
     },
     ci: {
       command: 'ci [config]',
@@ -62,20 +57,11 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
     },
   },
   'Look at runs': {
-    runs: {
-      command: 'runs',
-      describe: 'list runs, newest first',
-      load: async () => (await import('./runs.ts')).runsCommand,
-    },
     show: {
-      command: 'show <run>',
-      describe: 'print the report of a run; the exit code is that of its verdict',
+      command: 'show [run] [other]',
+      describe:
+        'list the runs, print the report of one (with the exit code of its verdict), or compare two',
       load: async () => (await import('./show.ts')).showCommand,
-    },
-    diff: {
-      command: 'diff <run> <other>',
-      describe: 'compare two runs',
-      load: async () => (await import('./diff.ts')).diffCommand,
     },
     serve: {
       command: 'serve',

@@ -28,18 +28,18 @@ describe('shell completion', () => {
     ['schism test raft --workload regi', ['register']],
     ['schism test raft -w regi', ['register']],
     ['schism test raft --faults kill,pau', ['kill,pause']],
-    ['schism runs --system zoo', ['zookeeper', 'zookeeper-like']],
+    ['schism test zoo', ['zookeeper', 'zookeeper-like']],
     ['schism convert x --to j', ['jsonl']],
     ['schism completion f', ['fish']],
     [`schism show --store ${store} 20260102`, [ids[1]]],
-    [`schism diff --store ${store} latest 202601`, [ids[1], ids[0]]],
+    [`schism show --store ${store} latest 202601`, [ids[1], ids[0]]],
     [`schism show --store ${join(folder, 'nowhere')} 2026`, []],
   ])('for "%s" offers %j', async (line, words) => {
     expect(await offered(line)).toEqual(words)
   })
 
   test('offers commands and options before any letter is typed', async () => {
-    expect(await offered('schism ')).toEqual(expect.arrayContaining(['test', 'show', 'runs']))
+    expect(await offered('schism ')).toEqual(expect.arrayContaining(['test', 'show', 'hunt']))
     expect(await offered('schism clean --')).toEqual(expect.arrayContaining(['--all', '--json']))
   })
 })

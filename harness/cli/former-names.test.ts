@@ -1,6 +1,6 @@
 /** Former names, such as `--cluster` for `--backend`, and the common names of faults. Scripts and stored files may use them. */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -74,4 +74,39 @@ test('network-partition and clock-skew name faults in --faults, in short forms a
   writeFileSync(join(store, 'plan.json'), JSON.stringify({ episodes }))
   await schism('test', ...SIMULATED, '--plan', 'plan.json')
   expect(readFaults()).toEqual(['clock-jump'])
+})
+
+test('the former commands, --bug and the backend lockstep still work', async () => {
+  const hunt = 'campaign raft --bug RA4 -w register -f partition --nodes 3 --time-limit 3 --runs 4'
+  const words = [...hunt.split(' '), '--shrink-runs=0', '--jobs=1', '--store', store, '--json']
+  const { campaign } = JSON.parse((await schism(...words)).stdout)
+  expect(campaign).toMatchObject({ configuration: { bug: 'RA4' }, findings: [{ state: 'open' }] })
+  expect((await schism('runs', '--store', store)).stdout).toMatch(/\d runs? in/)
+  expect((await schism('diff', 'latest', 'latest', '--store', store)).exitCode).toBe(0)
+  const refusal = await schism('test', 'raft', '--cluster', 'lockstep')
+  expect(refusal.stderr).toContain('--backend virtual-time')
+  expect(readConfig('config', { runs: [{ system: 'etcd', backend: ['lockstep'] }] })).toMatchObject(
+    {
+      runs: [{ backend: ['virtual-time'] }],
+    },
+  )
+})
+
+test('a finding with the former name of a fault is replayed and minimized', async () => {
+  const folder = join(store, 'RA8')
+  cpSync(join(root, 'corpus/findings/raft/RA8'), folder, { recursive: true })
+  for (const name of ['plan.json', 'run.json', 'history.jsonl']) {
+    const text = readFileSync(join(folder, name), 'utf8')
+    expect(text).toContain('"membership:shrink"')
+    writeFileSync(join(folder, name), text.replaceAll('"membership:shrink"', '"shrink"'))
+  }
+  for (const words of [
+    ['replay'],
+    ['shrink', '--shrink-runs=2', '--jobs=1'],
+    ['check'],
+    ['show'],
+  ]) {
+    const { exitCode, stderr } = await schism(...words, folder, '--store', store)
+    expect(exitCode, `${words}: ${stderr}`).toBe(1)
+  }
 })

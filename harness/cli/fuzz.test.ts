@@ -31,7 +31,7 @@ import type { Command } from './command.ts'
 import { loadCommands } from './commands.ts'
 import { replaceMaelstromOptions } from './maelstrom-options.ts'
 import { createParser } from './parser.ts'
-import { parsePlugInOptions } from './shared-options.ts'
+import { parsePairs } from './shared-options.ts'
 import { parseSystem } from './system-options.ts'
 
 const catalog = await loadCatalog()
@@ -73,17 +73,17 @@ const commandLines = [
   'test raft --backend sim -w set -f partition,kill --time-limit 3s --rate 30 --nodes 3 --seed 1',
   'test etcd -o reads=serializable -t isolate-leader-then-heal:for=5 --version n1=3.5 --expect violation:stale',
   'test --hosts n1=a:1,b:2 --client redis --name db --expect-latency p50=4ms --operation-timeout 1s',
-  'hunt raft --budget 1m --runs 5 --bug RA3 --jobs 2',
+  'hunt raft --budget 1m --runs 5 --option bug=RA3 --jobs 2',
   'replay latest --seeds 1..5 --stop-at 8s --check-timeout 5s',
   'check a.edn --model cas-register --initial 0 --promise causal --json',
-  'ci a.json --shard 1/3 --budget 10m --retries 1',
+  'ci a.json --shard 1/3 --budget 10m --jobs 1',
 ].map((line) => split(line))
 
 const planTest: Command['run'] = async (args) => {
   const system = await resolveSystem(parseSystem(args as never), { catalog, folder })
   const { parameters } = args
   const backend = listCompatibleBackends({ target: system })[0]!.name
-  const options = parsePlugInOptions(args as never)
+  const options = parsePairs(args.option as never)
   planRun(makeRequest({ system, backend, parameters, options, warn }), system.catalog)
   return []
 }

@@ -27,7 +27,7 @@ const changed = (name: string, changes: object): string => {
 let document: Record<string, unknown>
 beforeAll(async () => {
   const hunt =
-    'hunt raft --bug RA3 -w register -f partition --seed 5 --jobs 1 --shrink-runs 300 --keep findings --json'
+    'hunt raft --option bug=RA3 -w register -f partition --seed 5 --jobs 1 --shrink-runs 300 --keep findings --json'
   const { exitCode, stdout } = await schism(...hunt.split(' '), '--expect', 'violation:stale-read')
   expect(exitCode).toBe(0)
   document = JSON.parse(stdout)
@@ -108,7 +108,7 @@ describe('a finding', () => {
   })
 
   test('has no violation in the correct build', async () => {
-    const { exitCode, stdout } = await replay('--plan', planFile, '--bug', 'none')
+    const { exitCode, stdout } = await replay('--plan', planFile, '-o', 'bug=none')
     const [{ valid, anomalies }] = JSON.parse(stdout).results
     // So few operations may be too few to be called valid.
     expect([exitCode, anomalies]).toEqual([valid === true ? 0 : 2, []])
@@ -144,9 +144,9 @@ describe('a one-line error is printed', () => {
   }
 
   test.each([
-    [['hunt', 'raft', '--bug', 'RA99'], /bug=RA99: expected none or RA1 or/],
-    [['test', 'raft', '--backend', 'sim', '--bug', 'RA99'], /bug=RA99: expected none or RA1 or/],
-    [['test', 'etcd', '--bug', 'RA3'], /--option bug: unknown/],
+    [['hunt', 'raft', '-o', 'bug=RA99'], /bug=RA99: expected none or RA1 or/],
+    [['test', 'raft', '--backend', 'sim', '-o', 'bug=RA99'], /bug=RA99: expected none or RA1 or/],
+    [['test', 'etcd', '-o', 'bug=RA3'], /--option bug: unknown/],
     [['hunt', 'raft', '--seeds', 'many'], /--seeds many: expected FROM\.\.TO/],
     [['hunt', 'raft', '--seeds', '9..1'], /--seeds 9\.\.1: the end is smaller than the start/],
     [['hunt', 'raft', '--jobs', '0'], /--jobs 0: expected an integer from 1/],

@@ -6,7 +6,7 @@
 import type { CaseRecord } from '../../results/ci/record.ts'
 import { quote } from '../../results/command-line.ts'
 import { omitUndefined } from '../../results/defined.ts'
-import { formatParameters } from '../../results/run-parameters.ts'
+import { formatParameters, parameterNames } from '../../results/run-parameters.ts'
 import { formatSystem } from '../../results/user-system.ts'
 import { deriveOutcomeFields, recordCase } from '../commands/ci/case-record.ts'
 import { JUnitFile } from '../commands/ci/junit-file.ts'
@@ -15,16 +15,72 @@ import { minimizedRunToJson } from '../commands/minimized.ts'
 import { formatPlugIns } from '../run/own-files.ts'
 import { coverageToJson, describeCounts } from '../search/hunt/coverage.ts'
 import type { Hunt } from '../search/hunt/draw.ts'
-import { type Arguments, defineCommand, printJson } from './command.ts'
-import { createContext } from './execution.ts'
-import { huntOptions, huntParameters, parseHuntRequest } from './hunt-options.ts'
-import { junitOption, resolveStore, seedsOption } from './shared-options.ts'
-import { systemArgument } from './system-options.ts'
+import { type Arguments, defineCommand, printJson, splitLists } from './command.ts'
+import { createContext, executionOptions } from './execution.ts'
+import {
+  budgetOption,
+  junitOption,
+  minimizeOptions,
+  planOption,
+  plugInOptions,
+  resolveStore,
+  runsOption,
+  seedsOption,
+  storeOption,
+} from './shared-options.ts'
+import { parseSystemRequest, systemArgument, systemOptions } from './system-options.ts'
+
+const DRAWN = 'random for each run'
+
+/** The run parameters of a hunt, with the help text for each default that differs from `schism test`. */
+const huntParameters = {
+  ...Object.fromEntries(parameterNames.map((name) => [name, undefined])),
+  workload: DRAWN,
+  faults: DRAWN,
+  nodes: DRAWN,
+  rate: DRAWN,
+  concurrency: DRAWN,
+  placement: DRAWN,
+  faultIntervalS: DRAWN,
+  backend: 'sim for reference systems, otherwise virtual-time, or docker where that does not work',
+  timeLimitS: '10s in the simulation; otherwise 20s, or more if failovers are slow',
+  quietTimeS: 'a few seconds, which are added to the time limit',
+  operationTimeoutMs: '2s',
+  seed: '1; with --all, the next one of the campaign',
+}
 
 const options = {
-  ...huntOptions,
+  ...systemOptions,
+  ...plugInOptions,
+  ...planOption,
+  ...minimizeOptions,
+  runs: { ...runsOption, min: 0 },
+  'without-faults': {
+    type: 'text',
+    repeats: 'option',
+    summary: 'draw all faults but these, such as those that the system does not promise to survive',
+    group: 'search',
+  },
+  budget: {
+    ...budgetOption,
+    usually:
+      '60s; on virtual time and for programs 5m, in containers 10m; none if the number of runs is given',
+  },
+  ...executionOptions,
+  ...storeOption,
   seeds: seedsOption,
-  all: { type: 'flag', summary: 'continue after a violation, and count them', group: 'search' },
+  all: {
+    type: 'flag',
+    summary:
+      'go on after a violation, group them by cause, and notice when a cause of an earlier hunt is fixed',
+    group: 'search',
+  },
+  campaign: {
+    type: 'text',
+    summary: 'like --all, but keep the causes under this name',
+    usually: 'that of the system',
+    group: 'search',
+  },
   ...junitOption,
 } as const
 
@@ -45,9 +101,13 @@ export const huntCommand = defineCommand({
     'program',
   ],
   examples: [
-    ['hunt raft --bug RA3 --budget 60s', 'a stale read, minimized to a few operations and faults'],
+    [
+      'hunt raft --option bug=RA3 --budget 60s',
+      'a stale read, minimized to a few operations and faults',
+    ],
     ['hunt raft --seeds 1..1000', 'a thousand runs of the correct build'],
-    ['hunt raft --bug RA3 --keep findings', 'save it as a finding, as a regression test'],
+    ['hunt raft --option bug=RA3 --keep findings', 'save it as a finding, as a regression test'],
+    ['hunt etcd --all --queue redis://queue.internal --budget 8h', 'a night on all workers'],
     ['hunt dbos', 'a fault at each distinct request, then random runs, all on virtual time'],
   ],
   async run(args, signal) {
@@ -55,7 +115,19 @@ export const huntCommand = defineCommand({
     const onStart = (): void => {
       if (args.junit !== undefined) junit = new JUnitFile(args.junit)
     }
-    const request = { ...parseHuntRequest(args), seeds: args.seeds, all: args.all, onStart }
+    const request = {
+      ...parseSystemRequest(args),
+      runs: args.runs,
+      seeds: args.seeds,
+      all: args.all,
+      campaign: args.campaign,
+      keep: args.keep,
+      onStart,
+      budgetMs: args.budget,
+      shrinkMs: args.shrink,
+      shrinkRuns: args['shrink-runs'],
+      withoutFaults: splitLists(args['without-faults']),
+    }
     const hunted = await executeHunt(request, createContext(args, resolveStore(args), signal))
     await junit?.write([recordHunt(hunted, formatHuntCommand(hunted.hunt, args))])
     if (args.json) printDocument(hunted)
@@ -64,21 +136,22 @@ export const huntCommand = defineCommand({
   },
 })
 
-const printDocument = ({ coverage, summary, minimized }: HuntReport): void =>
+const printDocument = ({ coverage, summary, minimized, campaign }: HuntReport): void =>
   printJson({
     outcome: summary.outcome,
     reasons: summary.reasons,
     tookMs: Math.round(coverage.tookMs),
     ...(minimized && minimizedRunToJson(minimized)),
+    ...(campaign && { campaign: campaign.record }),
     coverage: coverageToJson(coverage),
     trials: coverage.runs.toSorted((a, b) => a.seed - b.seed),
   })
 
 /** The command that repeats a hunt. The system and its options come from `hunt`, because the command line may contain secrets. */
 const formatHuntCommand = (hunt: Hunt, args: Arguments<typeof options>): string => {
-  const { parameters, plan, seeds, runs } = args
+  const { parameters, plan, seeds, runs, campaign } = args
   const budget = args.budget && `${args.budget / 1000}s`
-  const search = Object.entries(omitUndefined({ plan, seeds, runs, budget }))
+  const search = Object.entries(omitUndefined({ plan, seeds, runs, budget, campaign }))
   const words = [
     ...formatSystem(hunt.userSystem ?? hunt.system),
     ...formatPlugIns(hunt.plugIns),

@@ -15,7 +15,7 @@ import { backends, findObstacle } from '../backends/index.ts'
 import { openEngine } from '../backends/shared/engine/engine.ts'
 import { findArchitecture, listMissingVersions } from '../backends/shared/engine/processor.ts'
 import { listSystemVersions } from '../backends/shared/versions.ts'
-import { type Catalog, loadCatalog } from '../base/catalog.ts'
+import { type Catalog, loadCatalog, loadFaultGroups } from '../base/catalog.ts'
 import type { System } from '../plugin/system.ts'
 import { listWorkloadsWithClient } from '../run/choose-workload.ts'
 import { type Arguments, defineCommand, printJson } from './command.ts'
@@ -40,6 +40,9 @@ export const listCommand = defineCommand({
 interface Entry {
   readonly name: string
   readonly summary: string
+  /** The heading under which a fault is listed. */
+  readonly group?: string
+  readonly kinds?: readonly { readonly name: string; readonly summary: string }[]
   readonly workloads?: readonly string[]
   readonly versions?: readonly string[]
   /** The versions without an image for the engine's processor. */
@@ -54,7 +57,7 @@ async function list(args: Arguments<typeof positional>): Promise<readonly Conclu
   const catalog = await loadCatalog()
   const reason = await findObstacle(backends.docker, { hasServers: true })
   const processor = reason === undefined ? await findArchitecture(openEngine()) : undefined
-  const all = Object.entries(describeCatalog(catalog, reason, processor))
+  const all = Object.entries(await describeCatalog(catalog, reason, processor))
   const contents = Object.fromEntries(
     all.filter(([kind]) => kind.toLowerCase().endsWith(args.kind ?? '')),
   )
@@ -68,7 +71,7 @@ async function list(args: Arguments<typeof positional>): Promise<readonly Conclu
  * @param reason why containers cannot run on this machine, if they cannot
  * @param processor the CPU architecture of the container engine
  */
-export const describeCatalog = (
+export const describeCatalog = async (
   catalog: Catalog,
   reason: string | undefined,
   processor?: string,
@@ -92,7 +95,14 @@ export const describeCatalog = (
     })),
     workloads: entriesOf(catalog.workloads, ({ client, options }) => ({ client, options })),
     programWorkloads: entriesOf(catalog.programWorkloads, ({ options }) => ({ options })),
-    faults: entriesOf(catalog.faults, () => unavailable),
+    faults: (await loadFaultGroups()).map(({ name, group, fault }) => ({
+      name,
+      summary: fault.summary,
+      group,
+      ...('kinds' in fault && {
+        kinds: entriesOf(new Map(Object.entries(fault.kinds)), () => ({})),
+      }),
+    })),
     templates: entriesOf(catalog.templates, ({ source, parameters }) => ({ source, parameters })),
     checkers: entriesOf(catalog.checkers, (checker) =>
       omitUndefined({ options: checker.configurable?.options }),
@@ -121,32 +131,31 @@ const describeOptions = (prefix: string, options: OptionDeclarations = {}): read
       : `${prefix}${name}=… (${usual}): ${option.summary}; ${describeValidValues(option)}`
   })
 
+const describeDetails = (entry: Entry): readonly string[] => {
+  const { name, kinds = [], versions = [], unavailableVersions: missing, unavailable } = entry
+  const details = [
+    ...kinds.map((kind) => `${name}:${kind.name} ${kind.summary}`),
+    ...(entry.workloads ? [`--workload ${entry.workloads.join('|')}`] : []),
+    ...(versions.length > 1 ? [`--version ${versions.join('|')}`] : []),
+    ...describeOptions('--option ', entry.options),
+    ...describeOptions('', entry.parameters),
+  ]
+  const warnings = [
+    ...(missing ? [`no image for the engine's processor: ${missing.join(', ')}`] : []),
+    ...(unavailable ? [`not available: ${unavailable}`] : []),
+  ]
+  return [...details.map((line) => chalk.dim(line)), ...warnings.map((line) => chalk.yellow(line))]
+}
+
 const print = (kind: string, entries: readonly Entry[]): void => {
-  console.log(chalk.bold(kind === 'programWorkloads' ? 'workloads for --program' : kind))
+  const heading = kind === 'programWorkloads' ? 'workloads for --program' : kind
   const width = Math.max(...entries.map(({ name }) => name.length))
-  for (const {
-    name,
-    summary,
-    versions = [],
-    unavailableVersions,
-    workloads,
-    unavailable,
-    options,
-    parameters,
-  } of entries) {
-    console.log(`  ${chalk.cyan(name.padEnd(width))}  ${summary}`)
-    if (workloads !== undefined)
-      console.log(chalk.dim(`  ${' '.repeat(width)}    --workload ${workloads.join('|')}`))
-    if (versions.length > 1)
-      console.log(chalk.dim(`  ${' '.repeat(width)}    --version ${versions.join('|')}`))
-    if (unavailableVersions !== undefined) {
-      const text = `no image for the engine's processor: ${unavailableVersions.join(', ')}`
-      console.log(`  ${' '.repeat(width)}    ${chalk.yellow(text)}`)
+  for (const group of new Set(entries.map((entry) => entry.group))) {
+    console.log(chalk.bold(group === undefined ? heading : `${heading}: ${group}`))
+    for (const entry of entries.filter((one) => one.group === group)) {
+      console.log(`  ${chalk.cyan(entry.name.padEnd(width))}  ${entry.summary}`)
+      for (const line of describeDetails(entry)) console.log(`  ${' '.repeat(width)}    ${line}`)
     }
-    const declared = [...describeOptions('--option ', options), ...describeOptions('', parameters)]
-    for (const line of declared) console.log(chalk.dim(`  ${' '.repeat(width)}    ${line}`))
-    if (unavailable)
-      console.log(`  ${' '.repeat(width)}  ${chalk.yellow(`not available: ${unavailable}`)}`)
+    console.log()
   }
-  console.log()
 }

@@ -193,7 +193,7 @@ export const replaceMaelstromOptions = (argv: readonly string[]): readonly strin
   const { given, others, programArguments } = words
   // Apply Maelstrom's defaults only to a plain test. A plan may have its own parameters, and a hunt chooses them at random.
   const hasDefaults = given.has('bin') && others[0] === 'test' && !hasOption(words, '--plan')
-  const isNewRun = ['test', 'hunt', 'campaign'].includes(others[0] ?? '')
+  const isNewRun = ['test', 'hunt'].includes(others[0] ?? '')
   const workload =
     given.get('workload')?.at(-1) ?? (given.has('bin') && isNewRun ? 'lin-kv' : undefined)
   const { count, names: listed } = findNodes(words)

@@ -1,9 +1,8 @@
 /** `schism merge`: merges the records of several shards into one report with one exit code. */
 import { resolve } from 'node:path'
 import { DEFAULT_STORE, storeFolders } from '../../results/store.ts'
-import { UsageError } from '../base/errors.ts'
 import { mergeRecords, readRecords } from '../commands/ci/merge.ts'
-import { makeFolder, type OutputFormat, publishReports } from '../commands/ci/reports.ts'
+import { makeFolder, publishReports } from '../commands/ci/reports.ts'
 import { type CommandOptions, defineCommand } from './command.ts'
 
 export const reportOptions = {
@@ -14,16 +13,6 @@ export const reportOptions = {
     group: 'output',
   },
 } as const satisfies CommandOptions
-
-/** Chooses the output format from `--json` and `--events`. @throws UsageError if both are given */
-export const parseOutputFormat = ({
-  json,
-  events,
-}: Partial<Record<Exclude<OutputFormat, 'text'>, boolean | undefined>>): OutputFormat => {
-  if (json && events) throw new UsageError('--json: cannot be combined with --events')
-  if (json) return 'json'
-  return events ? 'events' : 'text'
-}
 
 export const mergeCommand = defineCommand({
   positional: {
@@ -36,10 +25,9 @@ export const mergeCommand = defineCommand({
   options: reportOptions,
   examples: [['merge results/runs/ci-1 results/runs/ci-2 results/runs/ci-3', 'merge three shards']],
   async run(args) {
-    const format = parseOutputFormat(args)
     const folder = resolve(args.output)
     const record = mergeRecords(readRecords(args.folder), folder)
     makeFolder(folder)
-    return publishReports(record, folder, format, process.env)
+    return publishReports(record, folder, args.json === true, process.env)
   },
 })

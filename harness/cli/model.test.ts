@@ -9,9 +9,8 @@ import { commands } from './commands.ts'
 
 /** Options whose description differs between commands, with the meaning that they share. */
 const described = {
-  workload: 'the workload: to run, to load from a file, to list the runs of, or to serve',
-  faults: 'the faults: to inject, or to list the runs of',
-  seed: 'the seed: to use, or to list the runs of',
+  workload: 'the workload: to run, to load from a file, or to serve',
+  faults: 'the faults: to inject, or to prepare a cluster for',
   backend: 'where runs take place; ci adds auto, and a worker takes several',
   option: 'name=value for a plug-in',
   promise: 'the guarantee to check; check takes several',
@@ -20,7 +19,6 @@ const described = {
   queue: 'the address of the queue',
   port: 'the TCP port of the server that the command deals with',
   name: 'the name in results and messages',
-  system: 'the system that the command deals with',
   service: 'the services that take faults; a cluster has a default',
   all: 'do not stop where the command would by default',
   compose: 'the compose files: to test, or to write a test of',
@@ -54,7 +52,7 @@ describe('the run argument of a command', () => {
     const expected = [
       [['show', run], 1],
       [['check', run], 1],
-      [['diff', run, 'finding'], 0],
+      [['show', run, 'finding'], 0],
       [['convert', run, '--to', 'edn'], 0],
       [['replay', run], 1],
     ] as const
@@ -74,7 +72,7 @@ describe('the run argument of a command', () => {
   })
 
   test('can be minimized if it is a simulation, and the finding replays', async () => {
-    const run = 'test raft --backend sim --bug RA4 -w register --time-limit 3 --seed 1'
+    const run = 'test raft --backend sim --option bug=RA4 -w register --time-limit 3 --seed 1'
     const { folder } = JSON.parse((await schism(...run.split(' '), '--json')).stdout)
     const words = '--shrink-runs 20 --jobs 1 --keep shrunk --json'.split(' ')
     const { exitCode, stdout } = await schism('shrink', folder, ...words)

@@ -9,7 +9,7 @@ import { UsageError } from '../base/errors.ts'
 import { parseOptions } from '../base/options.ts'
 import { writeUnguarded } from '../base/output-guard.ts'
 import { type Arguments, defineCommand } from './command.ts'
-import { parsePlugInOptions, plugInOptions } from './shared-options.ts'
+import { parsePairs, plugInOptions } from './shared-options.ts'
 
 const positional = {
   system: { type: 'text', summary: 'reference system (see "schism list")', isRequired: true },
@@ -55,7 +55,7 @@ async function serve(
     system,
     dataType: maelstromTypes[workload]!,
     folder: process.env.SCHISM_DATA,
-    options: parseOptions(system.options, parsePlugInOptions(args)),
+    options: parseOptions(system.options, parsePairs(args.option)),
     print: (message) => writeUnguarded(process.stdout, `${JSON.stringify(message)}\n`),
   })
   try {

@@ -14,7 +14,7 @@ import {
 import { type Arguments, warn } from './command.ts'
 import { executionOptions } from './execution.ts'
 import {
-  parsePlugInOptions,
+  parsePairs,
   plugInOptions,
   resolveStore,
   runArgument,
@@ -64,7 +64,7 @@ export const openRecordedRun = async (
     ...(hasSystem && { system: (workload) => parseSystem({ ...args, parameters: { workload } }) }),
   }
   const load = (backend: ReplayOverrides['backend']) =>
-    loadRecordedRun(found, { ...changes, backend, options: parsePlugInOptions(args) }, named)
+    loadRecordedRun(found, { ...changes, backend, options: parsePairs(args.option) }, named)
   let recorded = await load(changes.backend)
   // A queue worker may be able to run the recorded backend even if this host cannot.
   const isChosen = changes.backend !== undefined || args.queue !== undefined

@@ -50,7 +50,7 @@ export const replayCommand = defineCommand({
       'a simulated finding in containers',
     ],
     [
-      'replay corpus/findings/raft/RA3 --bug none --seeds 1..100',
+      'replay corpus/findings/raft/RA3 --option bug=none --seeds 1..100',
       'is it gone in the correct build?',
     ],
     ['replay latest --stop-at 8.06s', 'a shell, with all nodes stopped (on virtual time)'],

@@ -88,7 +88,7 @@ test('ci writes no secret to its files, whether the secret comes from a variable
       { system: './store.mjs', backend: 'sim', timeLimit: 1, options: { password: SECRET } },
     ],
   })
-  await run({ ANY_NAME: SECRET }, 'ci', '--output', 'results/ci', '--events', '--jobs', '1')
+  await run({ ANY_NAME: SECRET }, 'ci', '--output', 'results/ci', '--jobs', '1')
   const { cases } = JSON.parse(read('ci/ci.json'))
   expect(cases).toMatchObject([
     { command: expect.stringMatching(/^ANY_NAME="\$\{ANY_NAME\?\}" npx schism test /) },

@@ -1,7 +1,7 @@
 /** Options that several commands have. Each is declared once, so that it means the same everywhere. */
 import { resolve } from 'node:path'
 import { omitUndefined } from '../../results/defined.ts'
-import { formatNames, type ReadOptions } from '../../results/formats/format.ts'
+import type { ReadOptions } from '../../results/formats/format.ts'
 import { DEFAULT_STORE } from '../../results/store.ts'
 import { UsageError } from '../base/errors.ts'
 import { optionRanges } from '../commands/ranges.ts'
@@ -31,7 +31,6 @@ export const budgetOption = {
 export const runsOption = {
   ...optionRanges.runs,
   summary: 'number of runs',
-  alias: 'repeat',
   group: 'execution',
 } as const satisfies CommandOption
 
@@ -117,7 +116,6 @@ export const jobsOption = {
 
 /** Options of the system and the workload. */
 export const plugInOptions = {
-  bug: { type: 'text', summary: 'seeded bug to build in; short for --option bug=', group: 'run' },
   option: {
     type: 'text',
     summary: 'name=value: option of the system or the workload (see "schism list")',
@@ -143,19 +141,8 @@ export const parsePairs = (pairs: readonly string[]): Readonly<Record<string, st
     }),
   )
 
-export const parsePlugInOptions = ({ option, bug }: ParsedOptionValues<typeof plugInOptions>) => ({
-  ...parsePairs(option),
-  ...omitUndefined({ bug }),
-})
-
 /** Options for reading history files. */
 export const readOptions = {
-  format: {
-    type: 'choice',
-    choices: formatNames,
-    summary: 'format of the files',
-    usually: 'detected',
-  },
   independent: {
     type: 'flag',
     summary: 'every value is [key value], as in jepsen.independent; default: detected',
@@ -172,7 +159,6 @@ export const readOptions = {
 
 export const parseReadOptions = (args: ParsedOptionValues<typeof readOptions>): ReadOptions => ({
   ...omitUndefined({
-    format: args.format,
     independent: args.independent,
     realTime: args['real-time'],
   }),

@@ -56,7 +56,7 @@ test('check loads no schemas, no yargs and few files, and runs the checkers on a
 })
 
 test('a simulation with your own workload loads no drivers, and no module a second time', () => {
-  const source = `import { loadWorkload } from 'schism/workloads'
+  const source = `import { loadWorkload } from 'schism'
     export default await loadWorkload('register')`
   writeFileSync(join(folder, 'mine.ts'), source)
   const run = ['raft', '--backend', 'sim', '--seed', '1', '--time-limit', '1']

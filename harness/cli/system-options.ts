@@ -13,7 +13,7 @@ import {
   splitLists,
   TIME_UNIT,
 } from './command.ts'
-import { parsePlugInOptions, type planOption, type plugInOptions } from './shared-options.ts'
+import { parsePairs, type planOption, type plugInOptions } from './shared-options.ts'
 
 export const systemArgument = {
   system: {
@@ -137,7 +137,7 @@ export const parseSystemRequest = (
 ): SystemRequest => ({
   system: parseSystem(withTestFile(args)),
   parameters: args.parameters,
-  options: parsePlugInOptions(args),
+  options: parsePairs(args.option),
   planFile: args.plan,
   plugIns: args['plug-in'],
 })

@@ -52,7 +52,10 @@ export const testCommand = defineCommand({
       'test etcd --option reads=serializable --faults partition --promise linearizable',
       'stale reads break a promise that etcd does not make',
     ],
-    ['test raft --backend sim --bug RA3 --faults partition --runs 20', 'how often a bug shows'],
+    [
+      'test raft --backend sim --option bug=RA3 --faults partition --runs 20',
+      'how often a bug shows',
+    ],
     [
       'test --compose docker-compose.yml --service redis --client redis --faults kill',
       'your own services, without code ("schism init compose" writes an example)',

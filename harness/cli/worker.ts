@@ -28,7 +28,8 @@ const options = {
   },
   backend: {
     type: 'text',
-    summary: 'backends whose runs to take, separated by commas: sim, docker, virtual-time, programs',
+    summary:
+      'backends whose runs to take, separated by commas: sim, docker, virtual-time, programs',
     usually: 'all that work here',
     repeats: 'option',
   },

@@ -1,5 +1,5 @@
 /**
- * The commands in this folder take parsed values, print nothing and return data. The command line and `schism/run` call
+ * The commands in this folder take parsed values, print nothing and return data. The command line and `library/run/` call
  * them. This file opens their executor: on this machine, or on the workers of a queue.
  */
 

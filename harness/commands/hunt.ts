@@ -14,6 +14,7 @@ import {
 import type { Hunt } from '../search/hunt/draw.ts'
 import { type HuntResult, runHunt } from '../search/hunt/hunt.ts'
 import type { MinimizedFinding } from '../search/minimize/minimize.ts'
+import { type OpenedCampaign, openCampaign } from './campaign.ts'
 import type { CommandContext } from './execution.ts'
 import { describeMinimizedRun } from './minimized.ts'
 import { type HuntRequest, type OpenedHunt, withHunt } from './open-hunt.ts'
@@ -26,6 +27,8 @@ export interface SingleHuntRequest extends HuntRequest {
   readonly seeds?: string | undefined
   /** Whether to continue after a violation. */
   readonly all?: boolean | undefined
+  /** The name under which the causes of violations are kept; default: that of the system. It implies `all`. */
+  readonly campaign?: string | undefined
   /** Called after the request is validated, before the first run. */
   readonly onStart?: () => void
 }
@@ -33,7 +36,8 @@ export interface SingleHuntRequest extends HuntRequest {
 export interface HuntReport extends HuntResult {
   readonly hunt: Hunt
   readonly replicaAdvice: string | undefined
-  /** The minimized run. Undefined if there was no violation, or if the minimized run could not be stored. */
+  readonly campaign: OpenedCampaign | undefined
+  /** The first minimized run. Undefined if there was no new violation, or if the minimized run could not be stored. */
   readonly minimized: MinimizedFinding | undefined
 }
 
@@ -43,30 +47,40 @@ export const executeHunt = async (
   context: CommandContext,
 ): Promise<HuntReport> => {
   const seeds = request.seeds === undefined ? undefined : parseSeeds(request.seeds)
-  const { seed = 1, expect } = request.parameters
-  if (seeds && (request.runs ?? request.parameters.seed) !== undefined)
+  const { seed, expect } = request.parameters
+  if (seeds && (request.runs ?? seed) !== undefined)
     throw new UsageError(`--seeds: cannot be combined with --${request.runs ? 'runs' : 'seed'}`)
   const runs = seeds?.count ?? request.runs
-  return withHunt('hunt', { ...request, runs }, context, async (opened) => {
+  const goesOn = request.all || request.campaign !== undefined
+  if (runs === 0 && !goesOn) throw new UsageError('--runs 0: expected at least 1, or --all')
+  if (!/^\w[\w.-]*$/.test(request.campaign ?? 'none'))
+    throw new UsageError(`--campaign ${request.campaign}: expected letters, digits, ., - and _`)
+  return withHunt({ ...request, runs }, context, async (opened) => {
     const { hunt, catalog, printLine, replicaAdvice } = opened
+    const name = request.campaign ?? hunt.system
+    const campaign = goesOn ? openCampaign(opened, name, context.warn) : undefined
+    const state = campaign?.record ?? { nextSeed: 1 }
+    state.nextSeed = seed ?? state.nextSeed
     request.onStart?.()
     let printedAt = monotonicMs()
     const hunted = await runHunt({
       ...opened,
       chooser: seeds
         ? createSeedOrderChooser(hunt, { nextSeed: seeds.first }, catalog)
-        : opened.createChooser({ nextSeed: seed }),
-      until: request.all ? 'end' : 'violation',
+        : opened.createChooser(state),
+      campaign: campaign?.session,
       expect,
       onProgress: (coverage) => {
-        if (monotonicMs() - printedAt < PROGRESS_MS) return
+        if (campaign || monotonicMs() - printedAt < PROGRESS_MS) return
         printedAt = monotonicMs()
         printLine(describeCounts(coverage))
       },
     })
     const summary = await measureNode(hunted, opened)
-    const minimized = await minimizeFound(hunted, opened, context)
-    return { ...hunted, summary, hunt, replicaAdvice, minimized }
+    const minimized = campaign
+      ? campaign.minimized[0]
+      : await minimizeFound(hunted, opened, context)
+    return { ...hunted, summary, hunt, replicaAdvice, campaign, minimized }
   })
 }
 
@@ -106,10 +120,13 @@ export const describeHuntReport = ({
   summary,
   minimized,
   replicaAdvice,
+  campaign,
 }: HuntReport): string =>
   [
-    ...(minimized === undefined ? [] : [describeMinimizedRun(minimized)]),
-    describeCounts(coverage),
+    ...(campaign?.describe() ?? [
+      ...(minimized === undefined ? [] : [describeMinimizedRun(minimized)]),
+      describeCounts(coverage),
+    ]),
     ...describeCoverage(coverage),
     ...(summary.outcome === 'valid' ? [describeHuntSaturation(coverage)] : []),
     ...(summary.outcome === 'valid' && replicaAdvice !== undefined ? [replicaAdvice] : []),

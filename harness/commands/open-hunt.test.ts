@@ -17,7 +17,11 @@ const planHunt = async (replicas: number, given: { readonly nodes?: number } = {
   writeFileSync(file, JSON.stringify({ services: { api } }))
   const system = { compose: [file], services: ['api'], client: 'http' }
   const found = await loadSystem({ system: '', userSystem: system })
-  const request = { system, options: {}, parameters: { backend: 'virtual-time', ...given } } as const
+  const request = {
+    system,
+    options: {},
+    parameters: { backend: 'virtual-time', ...given },
+  } as const
   const context = { printLine: () => {}, signal: new AbortController().signal }
   const abilities = virtualTimeBackend.listAbilities({})
   const hunt = { ...(await specifyHunt(request, found, context)), abilities }

@@ -1,4 +1,4 @@
-/** Shared by `hunt` and `campaign`: plans the search, opens its executor and sets up the chooser and the minimizer. */
+/** Plans the search of a hunt, opens its executor and sets up the chooser and the minimizer. */
 
 import { resolve } from 'node:path'
 import type { BackendName } from '../../results/backends.ts'
@@ -55,7 +55,6 @@ export interface HuntRequest extends SystemRequest {
 
 /** Opens the hunt and passes it to `use`. @throws UsageError before any run starts */
 export const withHunt = async <T>(
-  command: 'hunt' | 'campaign',
   request: HuntRequest,
   context: CommandContext,
   use: (opened: OpenedHunt) => Promise<T>,
@@ -67,7 +66,7 @@ export const withHunt = async <T>(
   const open = await specifyWorkingHunt(request, found, context)
   const backend = backends[open.backend]
   const allMs = request.budgetMs ?? (maxRuns === undefined ? backend.hunt.budgetMs : Infinity)
-  const session = { title: `schism ${command} ${open.system}`, runs: [open] }
+  const session = { title: `schism hunt ${open.system}`, runs: [open] }
   return withExecutors(context, session, async (execution) => {
     const begun = monotonicMs()
     execution.queue?.withdrawAfter(allMs)
@@ -143,8 +142,8 @@ export const specifyHunt = async (
   const { seed: _, backend: asked, workload, ...given } = request.parameters
   const { planFile, options } = request
   const parse = (texts: readonly string[]) => parseFaults(texts, found.catalog.faults)
-  const withoutFaults = request.withoutFaults && parse(request.withoutFaults).map(({ name }) => name)
-  if (withoutFaults?.length && findScheduleSource(planFile, given) !== undefined)
+  const withoutFaults = parse(request.withoutFaults ?? []).map(({ name }) => name)
+  if (withoutFaults.length > 0 && findScheduleSource(planFile, given) !== undefined)
     throw new UsageError(
       '--without-faults: found it together with faults or a plan, expected only one of them',
     )
@@ -154,7 +153,7 @@ export const specifyHunt = async (
     { ...own, ...(!hasSchedule && faults && { faults }), ...given },
     found.catalog,
   )
-  const choices = texts && parse(texts).filter(({ name }) => !withoutFaults?.includes(name))
+  const choices = texts && parse(texts).filter(({ name }) => !withoutFaults.includes(name))
   const names = choices && { faults: [...new Set(choices.map(({ name }) => name))] }
   const name = workload && resolveWorkloadName(workload, found.catalog)
   const specify = (backend: BackendName): Hunt => ({
@@ -165,7 +164,7 @@ export const specifyHunt = async (
     ...(choices?.some(({ parts }) => parts.length > 0) && { shortForms: choices.map(formatFault) }),
     ...omitUndefined({
       planFile,
-      withoutFaults,
+      withoutFaults: withoutFaults.length > 0 ? withoutFaults : undefined,
       workload: name,
       workloadFile: found.catalog.workloads.get(name ?? '')?.file,
     }),
@@ -205,11 +204,5 @@ const findHuntAbilities = async (
   signal.throwIfAborted()
   if (ofWorkers?.length === 0)
     throw new EnvironmentError('no worker that can run containers has joined within the budget')
-  return findAbilities(
-    found,
-    backend,
-    hunt.faults,
-    { progress: printLine, signal },
-    ofWorkers,
-  )
+  return findAbilities(found, backend, hunt.faults, { progress: printLine, signal }, ofWorkers)
 }

@@ -8,8 +8,8 @@
 
 import { basename, extname, resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
-import type { RunRecord } from '../../results/run.ts'
 import { aliases } from '../../results/aliases.ts'
+import type { RunRecord } from '../../results/run.ts'
 import { type Catalog, listPlugInNames, type PlugInOrigin } from '../base/catalog.ts'
 import { kindOfDefinition } from '../base/define.ts'
 import { UsageError } from '../base/errors.ts'

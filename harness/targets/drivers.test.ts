@@ -56,7 +56,9 @@ test('each system and each client imports at most one database driver', () => {
       return { module, drivers: listImported(join(packed, `${module}.js`)) }
     }),
   )
-  expect(imported).toContainEqual({ module: 'systems/nats/index', drivers: ['nats'] })
+  expect(imported).toContainEqual({ module: 'systems/protocols/mysql', drivers: ['mysql2'] })
+  // These are installed on first use, so a user's node_modules lacks them.
+  expect(imported.flatMap((one) => one.drivers).join()).not.toMatch(/nats|amqplib|tarantool/)
   expect(imported.filter((one) => one.drivers.length > 1)).toEqual([])
 })
 

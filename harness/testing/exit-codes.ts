@@ -122,7 +122,7 @@ const describeSearch = (scenario: Scenario): readonly string[] =>
 const commands: Readonly<Record<string, (scenario: Scenario) => Promise<readonly string[]>>> = {
   test: async (scenario) => ['test', ...describeRun(scenario)],
   hunt: async (scenario) => ['hunt', ...describeSearch(scenario)],
-  campaign: async (scenario) => ['campaign', ...describeSearch(scenario)],
+  campaign: async (scenario) => ['hunt', '--all', ...describeSearch(scenario)],
   ci: async (scenario) => ['ci', writeConfig(scenario)],
   replay: async (scenario) => ['replay', await record(scenario)],
   bisect: async ({ mode, isInterrupted }) => {

@@ -4,12 +4,7 @@
  */
 import { z } from 'zod'
 import { planTargets } from '../../harness/index.ts'
-import {
-  checkClocks,
-  clockPlanFields,
-  defineClockFault,
-  nonZeroNumberSchema,
-} from './shifts.ts'
+import { checkClocks, clockPlanFields, defineClockFault, nonZeroNumberSchema } from './shifts.ts'
 
 /** The time between the two clock readings that measure the drift. */
 const SAMPLE_INTERVAL_MS = 300

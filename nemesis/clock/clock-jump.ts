@@ -4,12 +4,7 @@
  */
 import { z } from 'zod'
 import type { Random, Targets, Topology } from '../../harness/index.ts'
-import {
-  checkClocks,
-  clockPlanFields,
-  defineClockFault,
-  nonZeroNumberSchema,
-} from './shifts.ts'
+import { checkClocks, clockPlanFields, defineClockFault, nonZeroNumberSchema } from './shifts.ts'
 
 const YEAR_MS = 365 * 86_400_000
 

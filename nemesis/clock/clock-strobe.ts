@@ -4,12 +4,7 @@
  */
 import { z } from 'zod'
 import { type ClusterWith, planTargets } from '../../harness/index.ts'
-import {
-  checkClocks,
-  clockPlanFields,
-  defineClockFault,
-  nonZeroNumberSchema,
-} from './shifts.ts'
+import { checkClocks, clockPlanFields, defineClockFault, nonZeroNumberSchema } from './shifts.ts'
 
 const DAY_MS = 86_400_000
 

@@ -4,7 +4,12 @@
  */
 import { planTargets } from '../../harness/index.ts'
 import { checkDisksHealed, findNodesByWriteOutcome } from '../shared/disks.ts'
-import { buildEvidenceFromCount, defineNodeFault, startNodes, targetsOnly } from '../shared/nodes.ts'
+import {
+  buildEvidenceFromCount,
+  defineNodeFault,
+  startNodes,
+  targetsOnly,
+} from '../shared/nodes.ts'
 
 export default defineNodeFault({
   summary: 'fills the disks of nodes (ENOSPC)',

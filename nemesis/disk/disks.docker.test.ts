@@ -12,13 +12,13 @@ import { Connection } from '../../systems/sql/postgres/connection.ts'
 import postgres from '../../systems/sql/postgres/index.ts'
 import bitflip from './damage/bitflip.ts'
 import copyChunk from './damage/copy-chunk.ts'
+import snapshotRestore from './damage/snapshot-restore.ts'
+import truncate from './damage/truncate.ts'
 import diskError from './disk-error.ts'
 import diskFull from './disk-full.ts'
 import diskSlow from './disk-slow.ts'
 import diskStall from './disk-stall.ts'
 import loseUnsynced from './lose-unsynced.ts'
-import snapshotRestore from './damage/snapshot-restore.ts'
-import truncate from './damage/truncate.ts'
 
 const neverAborted = new AbortController().signal
 const targets = ['p1']
@@ -183,10 +183,15 @@ describe('disk faults', () => {
         await wait(20)
       }
     })()
-    await runEpisode('damage:snapshot-restore', snapshotRestore, { targets, ageMs: 1000 }, async () => {
-      isKilled = true
-      await writing
-    })
+    await runEpisode(
+      'damage:snapshot-restore',
+      snapshotRestore,
+      { targets, ageMs: 1000 },
+      async () => {
+        isKilled = true
+        await writing
+      },
+    )
     await awaitReady()
     expect(last).toBeGreaterThan(200)
     expect(await sql('SELECT count(*) FROM element WHERE value = 200')).toBe('1')

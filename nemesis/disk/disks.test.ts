@@ -3,13 +3,13 @@ import { describe, expect, test } from 'vitest'
 import { type Fault, random, type Topology } from '../../harness/index.ts'
 import bitflip from './damage/bitflip.ts'
 import copyChunk from './damage/copy-chunk.ts'
+import snapshotRestore from './damage/snapshot-restore.ts'
+import truncate from './damage/truncate.ts'
 import diskError from './disk-error.ts'
 import diskFull from './disk-full.ts'
 import diskSlow from './disk-slow.ts'
 import diskStall from './disk-stall.ts'
 import loseUnsynced from './lose-unsynced.ts'
-import snapshotRestore from './damage/snapshot-restore.ts'
-import truncate from './damage/truncate.ts'
 
 const faults = {
   'damage:bitflip': bitflip,

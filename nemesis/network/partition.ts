@@ -28,8 +28,8 @@ import {
   unknownEndpoints,
   unknownTargets,
 } from '../../harness/index.ts'
-import { separateHelperContainers } from './links.ts'
 import { listNodeNames } from '../shared/nodes.ts'
+import { separateHelperContainers } from './links.ts'
 import { measureRoundTrips } from './round-trips.ts'
 
 const names = z.array(z.string()).min(1).readonly()

@@ -5,13 +5,7 @@
 import { z } from 'zod'
 import type { Link } from '../../harness/index.ts'
 import { defineFault } from '../../harness/index.ts'
-import {
-  type Links,
-  linksSchema,
-  planLinks,
-  resolveLinks,
-  sharedLinkFaultFields,
-} from './links.ts'
+import { type Links, linksSchema, planLinks, resolveLinks, sharedLinkFaultFields } from './links.ts'
 
 interface ResetRecord {
   readonly shaped: readonly Link[]

@@ -104,6 +104,9 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     ...conclusion,
     tookMs: z.number().describe('duration of the hunt'),
     ...minimized,
+    campaign: campaignRecord
+      .exactOptional()
+      .describe('with --all: the causes of this and earlier hunts'),
     coverage: z.object({
       situations: count.describe(
         'distinct pairs of a message type (in containers: an outcome) and a set of active faults',
@@ -178,13 +181,8 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     events: count,
     notes: texts,
   }),
-  runs: versioned({
-    store: z.string(),
-    total: count,
-    matched: count,
-    runs: z.array(runRow).describe('newest first, at most --limit'),
-  }),
-  show: versioned({
+  show: versioned({ store: z.string(), runs: z.array(runRow).describe('newest first') }),
+  'show RUN': versioned({
     id: z.string(),
     folder: z.string(),
     outcome: z.enum(rowOutcomes),
@@ -194,7 +192,7 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     numbers: runStatsSchema.exactOptional(),
     report: z.string().exactOptional().describe('path of report.html, if it exists'),
   }),
-  diff: runDifference,
+  'show RUN OTHER': runDifference,
   serve: versioned({
     url: z.string().describe('address with the token; gives access to all runs'),
     host: z.string(),
@@ -230,7 +228,13 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
     programWorkloads: z
       .array(z.object({ ...plugIn, options: z.record(z.string(), option) }))
       .describe('workloads for `--program`'),
-    faults: z.array(z.object({ ...plugIn, unavailable })),
+    faults: z.array(
+      z.object({
+        ...plugIn,
+        group: z.string().describe('what it acts on, such as network or disk'),
+        kinds: z.array(z.object(plugIn)).exactOptional().describe('for `NAME:KIND`'),
+      }),
+    ),
     templates: z.array(
       z.object({
         ...plugIn,

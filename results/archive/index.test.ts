@@ -199,7 +199,7 @@ describe('resolving a run', () => {
     expect(of(first)).toBe(first)
     expect(() => of('2026')).toThrow(/"2026" may be any of .*-b2, .*-a1: give more of it/)
     expect(() => of('20260102T000000-etcd-a2')).toThrow(/did you mean "20260102T000000-etcd-a1"/)
-    expect(() => of('x')).toThrow(/no run "x"; "schism runs" lists them/)
+    expect(() => of('x')).toThrow(/no run "x"; "schism show" lists them/)
     expect(() => of('./nowhere')).toThrow(/no such file or folder/)
     expect(() => of(root)).toThrow(/not a run's folder/)
   })

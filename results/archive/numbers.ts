@@ -1,6 +1,6 @@
 /**
  * Statistics of a run, computed from its history: operations and latencies by kind, faults by name, and leader changes.
- * `schism show --json` prints them and `schism diff` compares them.
+ * `schism show --json` prints them and `schism show` compares them.
  */
 import { z } from 'zod'
 import type { History } from '../../checkers/core/history/history.ts'

@@ -59,5 +59,5 @@ const suggestSimilar = (runs: readonly { readonly id: string }[], text: string):
   if (best === undefined) return ': there are none'
   return best.off <= Math.ceil(best.id.length / 5)
     ? `; did you mean ${quoted(best.id)}?`
-    : `; "schism runs" lists them, and "${LATEST}" means the newest`
+    : `; "schism show" lists them, and "${LATEST}" means the newest`
 }

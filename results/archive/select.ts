@@ -1,4 +1,4 @@
-/** Filters runs by search words and by fields, for `schism runs` and the pages of `schism serve`. */
+/** Filters runs by search words and by fields, for `schism show` and the pages of `schism serve`. */
 import type { RunRow } from './row.ts'
 
 export interface RunFilter {

@@ -4,9 +4,9 @@
  */
 
 import { z } from 'zod'
+import { upgradeStoredRun } from '../aliases.ts'
 import { readJson } from '../archive/read-json.ts'
 import { reasonSchema } from '../archive/verdict.ts'
-import { upgradeStoredRun } from '../aliases.ts'
 import { backendNames } from '../backends.ts'
 import {
   type Conclusion,

@@ -5,7 +5,7 @@
 import type { EventInput, Process } from '../../checkers/core/history/history.ts'
 import type { ByteSource } from './source.ts'
 
-/** The names that `--format` takes. */
+/** The names of the formats. */
 export const formatNames = [
   'jsonl',
   'edn',

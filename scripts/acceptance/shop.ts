@@ -117,7 +117,12 @@ const huntAndKeep = async (shop: string, bug: string): Promise<Outcome> => {
   const hunt = await schism(
     'hunt --backend virtual-time --seed 1 --runs 5 --shrink 90s --keep findings',
   )
-  const entry = { system: './shop.schism.js', backend: 'virtual-time', timeLimit: 2, faults: 'none' }
+  const entry = {
+    system: './shop.schism.js',
+    backend: 'virtual-time',
+    timeLimit: 2,
+    faults: 'none',
+  }
   writeFileSync(
     join(shop, 'schism.config.json'),
     JSON.stringify({ findings: 'findings', runs: [entry] }),

@@ -1,7 +1,7 @@
 /** The programs that some tests need besides Node. The name of a test file says which: `queue.redis.docker.test.ts` needs two. */
 import { existsSync } from 'node:fs'
-import { whyNoVirtualTime } from '../../harness/backends/virtual-time/environment.ts'
 import { whyNoEngine } from '../../harness/backends/shared/engine/engine.ts'
+import { whyNoVirtualTime } from '../../harness/backends/virtual-time/environment.ts'
 import { findOnPath } from '../../harness/base/platform.ts'
 
 export const INSTALL_COMMAND = 'sudo bash scripts/install-test-tools.sh'

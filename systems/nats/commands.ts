@@ -2,7 +2,6 @@
  * A client that sends raw messages from a plan file, such as `{"to": SUBJECT, "body": TEXT or JSON}`, and returns the
  * responses.
  */
-import { headers } from 'nats'
 import type { CommandCall, OpenClient } from '../../harness/index.ts'
 import { createCommandClient } from '../shared/commands.ts'
 import { NatsServerConnection } from './connection.ts'
@@ -21,7 +20,7 @@ export const openCommands: OpenClient<CommandCall> = async (context) => {
   return createCommandClient(context, connection, async (command) => {
     const { to, body = '', id, times = 1 } = command as unknown as Message
     const text = typeof body === 'string' ? body : JSON.stringify(body)
-    const more = headers()
+    const more = connection.library.headers()
     if (id !== undefined) more.set('Nats-Msg-Id', id)
     for (let nth = 1; nth < times; nth++) await connection.request(to, text, more)
     // A message from a consumer keeps its original subject, so the driver's `request` would not match it as a response.

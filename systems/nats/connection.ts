@@ -2,8 +2,10 @@
  * A connection to one NATS server that never retries. Reconnection is off, and the driver's JetStream client is not used,
  * because it republishes unacknowledged messages.
  */
-import { connect, createInbox, type Msg, type MsgHdrs, type NatsConnection } from 'nats'
+import type * as Nats from 'nats'
+import type { Msg, MsgHdrs } from 'nats'
 import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
+import { driver } from './driver.ts'
 import { CLIENT_PORT } from './nodes.ts'
 
 /** The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not `info`. */
@@ -13,12 +15,16 @@ const CONNECT_LIMIT_MS = 500
 const ANSWER_LIMIT_MS = 600_000
 
 export class NatsServerConnection {
-  private constructor(private readonly nats: NatsConnection) {}
+  private constructor(
+    private readonly nats: Nats.NatsConnection,
+    readonly library: typeof Nats,
+  ) {}
 
   /** Connects to one server, and never fails over to another. @throws the driver's error if it cannot connect */
   static async open(node: ClusterNode): Promise<NatsServerConnection> {
     const { host, port } = node.endpoint(CLIENT_PORT)
-    const nats = await connect({
+    const library = await driver.load()
+    const nats = await library.connect({
       servers: `${host}:${port}`,
       name: 'schism',
       timeout: CONNECT_LIMIT_MS,
@@ -27,7 +33,7 @@ export class NatsServerConnection {
       resolve: false,
       noAsyncTraces: true,
     })
-    return new NatsServerConnection(nats)
+    return new NatsServerConnection(nats, library)
   }
 
   /**
@@ -46,7 +52,7 @@ export class NatsServerConnection {
    */
   async *requestMany(subject: string, body: string, headers?: MsgHdrs): AsyncGenerator<Msg> {
     if (this.nats.isClosed()) throw new DefiniteError('not connected')
-    const inbox = createInbox()
+    const inbox = this.library.createInbox()
     const subscription = this.nats.subscribe(inbox)
     try {
       const more = headers === undefined ? {} : { headers }
@@ -61,7 +67,7 @@ export class NatsServerConnection {
   /** Receives messages on a new subject until `stop`. @throws DefiniteError when the connection is closed */
   listen(receive: (message: Msg) => void): { readonly inbox: string; readonly stop: () => void } {
     if (this.nats.isClosed()) throw new DefiniteError('not connected')
-    const inbox = createInbox()
+    const inbox = this.library.createInbox()
     const subscription = this.nats.subscribe(inbox, {
       callback: (error, message) => {
         if (error === null) receive(message)

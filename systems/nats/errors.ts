@@ -3,7 +3,6 @@
  * processJetStreamMsg), or if the request reached no server. An error that is local to the leader, such as a full disk, is
  * indefinite: the message is already in the Raft log, and the other servers may store it.
  */
-import { ErrorCode, NatsError } from 'nats'
 import { DefiniteError } from '../../harness/index.ts'
 import { JetStreamError } from './stream.ts'
 
@@ -19,7 +18,7 @@ export const classifyError = (error: unknown): unknown => {
   if (error instanceof JetStreamError)
     return notStored.has(error.code) ? new DefiniteError(error.message) : error
   // "No responders" is definite, because no server received the message. This happens while the stream has no leader.
-  return error instanceof NatsError && error.code === ErrorCode.NoResponders
+  return Object(error).name === 'NatsError' && Object(error).code === '503'
     ? new DefiniteError('no responders')
     : error
 }

@@ -8,6 +8,7 @@ import { defineSystem } from '../../harness/index.ts'
 import { servers } from '../shared/nodes.ts'
 import { openRegister, openSet } from './clients.ts'
 import { openCommands } from './commands.ts'
+import { driver } from './driver.ts'
 import { primaries, ready, wallTime } from './health.ts'
 import { openLog } from './log.ts'
 import { spec } from './nodes.ts'
@@ -24,6 +25,7 @@ const direct = 'reads "may be served by followers", and "we don\'t guarantee rea
 
 export default defineSystem({
   summary: 'NATS JetStream, one replicated stream (Raft)',
+  drivers: [driver],
   image: { packages: ['nats-server'] },
   version: '2.9.10',
   versions: {

@@ -2,7 +2,7 @@
  * The JetStream API calls that the clients use (NATS 2.9, ADR-1 and ADR-31). Each is a request with a JSON response. All
  * data is in one stream, which is replicated on three servers.
  */
-import { headers, type Msg } from 'nats'
+import type { Msg } from 'nats'
 import type { NatsServerConnection } from './connection.ts'
 
 export const STREAM_NAME = 'schism'
@@ -76,7 +76,7 @@ export const publish = async (
   text: string,
   after?: number,
 ): Promise<number> => {
-  const expectation = headers()
+  const expectation = connection.library.headers()
   if (after !== undefined) expectation.set('Nats-Expected-Last-Subject-Sequence', String(after))
   const more = after === undefined ? [] : [expectation]
   const { seq } = parseReply<{ seq?: number }>(await connection.request(subject, text, ...more))

@@ -1,8 +1,10 @@
 /** A connection to one node. The driver never retries or reconnects. */
-import { type ChannelModel, type ConfirmChannel, connect } from 'amqplib'
-import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
+import type { ChannelModel, ConfirmChannel, connect } from 'amqplib'
+import { type ClusterNode, DefiniteError, defineDriver } from '../../harness/index.ts'
 import { withTimeout } from '../shared/health.ts'
 import { CLIENT_PORT } from './nodes.ts'
+
+export const driver = defineDriver<{ connect: typeof connect }>('amqplib', '2.4.4', '2026-12-28')
 
 /** The connect timeout. It is shorter than the operation timeout, so that a failed connect is reported as `fail`, not `info`. */
 const OPEN_LIMIT_MS = 1500
@@ -15,6 +17,7 @@ export class RabbitConnection {
 
   /** Connects to a node and opens a confirm channel. @throws the driver's error if it cannot connect */
   static async open(node: ClusterNode): Promise<RabbitConnection> {
+    const amqp = await driver.load()
     const socket = new AbortController()
     try {
       return await withTimeout(
@@ -24,7 +27,7 @@ export class RabbitConnection {
           const { host, port } = node.endpoint(CLIENT_PORT)
           // `net.connect` destroys the socket when the signal aborts.
           const options = { noDelay: true, signal: socket.signal }
-          const connection = await connect({ hostname: host, port }, options)
+          const connection = await amqp.connect({ hostname: host, port }, options)
           const channel = await ignoreErrorEvents(connection).createConfirmChannel()
           return new RabbitConnection(ignoreErrorEvents(channel), socket)
         },

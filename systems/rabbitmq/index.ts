@@ -6,6 +6,7 @@
 import { defineSystem, type Image } from '../../harness/index.ts'
 import { servers } from '../shared/nodes.ts'
 import { openCommands } from './commands.ts'
+import { driver } from './connection.ts'
 import { enableFeatures, primaries, ready, wallTime } from './health.ts'
 import { openLog } from './log.ts'
 import { spec } from './nodes.ts'
@@ -33,6 +34,7 @@ const fromConda = (
 
 export default defineSystem({
   summary: 'RabbitMQ, one replicated queue, or replicated streams',
+  drivers: [driver],
   image: { packages: ['rabbitmq-server'] },
   version: '3.10.8',
   versions: {

@@ -1,8 +1,22 @@
 /** A connection to one instance, without retries and queues. */
-import Driver from 'tarantool-driver'
-import { type ClusterNode, DefiniteError } from '../../harness/index.ts'
+import type { EventEmitter } from 'node:events'
+import type { Socket } from 'node:net'
+import { type ClusterNode, DefiniteError, defineDriver } from '../../harness/index.ts'
 import { type TimeoutOptions, withTimeout } from '../shared/health.ts'
 import { PORT } from './nodes.ts'
+
+/** The part of the driver that schism uses; it comes without types. */
+interface Driver extends EventEmitter {
+  readonly socket?: Socket
+  connect(): Promise<void>
+  eval(expression: string, ...values: unknown[]): Promise<readonly unknown[]>
+}
+
+export const tarantoolDriver = defineDriver<new (options: object) => Driver>(
+  'tarantool-driver',
+  '3.1.0',
+  '2026-12-28',
+)
 
 /** One operation of a transaction: its name and arguments. */
 export type TxnOperation = readonly [name: string, ...values: unknown[]]
@@ -11,7 +25,8 @@ export class TarantoolConnection {
   private constructor(private readonly driver: Driver) {}
 
   static async open(node: ClusterNode, limits: TimeoutOptions): Promise<TarantoolConnection> {
-    const driver = new Driver({
+    const Connection = await tarantoolDriver.load()
+    const driver = new Connection({
       ...node.endpoint(PORT),
       lazyConnect: true,
       enableOfflineQueue: false,

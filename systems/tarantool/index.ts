@@ -6,12 +6,14 @@
 import { type Claim, defineSystem } from '../../harness/index.ts'
 import { servers } from '../shared/nodes.ts'
 import { openListAppend, openRegister, openRwRegister, openSet } from './clients.ts'
+import { tarantoolDriver } from './connection.ts'
 import { primaries, ready, wallTime } from './health.ts'
 import { spec } from './nodes.ts'
 import { tarantoolOptions } from './options.ts'
 
 export default defineSystem({
   summary: 'Tarantool, one primary and replicas, synchronous replication to a majority',
+  drivers: [tarantoolDriver],
   image: { packages: ['tarantool'], arm64: 'none' },
   version: '2.6.0',
   sizes: { default: 3, allowed: [3, 5] },

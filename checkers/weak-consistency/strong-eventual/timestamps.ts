@@ -118,7 +118,8 @@ const findNodeReversals = (
 export const findDataLossTimes = (history: History): ((node: string) => number) => {
   const losses = readEpisodes(history).flatMap((episode) => {
     // A change of members may bring any node back with an empty disk. A wrong clock only ends it.
-    if (episode.harm === 'may-end-any-node' && !episode.fault.startsWith('clock-')) return [{ ...episode, targets: [] }]
+    if (episode.harm === 'may-end-any-node' && !episode.fault.startsWith('clock-'))
+      return [{ ...episode, targets: [] }]
     return isHarmfulToData(episode) ? [episode] : []
   })
   // An injection that is still running or failed halfway records no targets, so it may have hit any node.

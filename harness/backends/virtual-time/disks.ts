@@ -12,7 +12,9 @@ const UNLIMITED_BYTES_PER_S = 1e9
 const MUST_WAIT = -1
 
 const refuseFiles = async (): Promise<never> => {
-  throw new EnvironmentError('--backend virtual-time cannot change the files of a node from outside')
+  throw new EnvironmentError(
+    '--backend virtual-time cannot change the files of a node from outside',
+  )
 }
 
 type Condition = 'stall_disk' | 'fill_disk' | 'fail_disk'

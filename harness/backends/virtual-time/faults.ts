@@ -47,5 +47,10 @@ export const createSupervisedFaults = (
   // Some faults check only their own targets, so that they can hit the one service of an application that has a volume.
   if (onDisks.some((needed) => !needed.includes('breakpoint') && !needed.includes('disk-rate')))
     disks.requireDisks(nodes.names)
-  return { clocks, preemption, disks, breakpoints: createSupervisedBreakpoints(nodes, disks, chance) }
+  return {
+    clocks,
+    preemption,
+    disks,
+    breakpoints: createSupervisedBreakpoints(nodes, disks, chance),
+  }
 }

@@ -2,7 +2,7 @@
 import { UsageError } from '../../base/errors.ts'
 import type { ProbeRequest, RemoteHost } from '../backend.ts'
 import type { SupportCheck } from '../cluster.ts'
-import { whyNoVirtualTime, whyNoSupervisedServers } from './environment.ts'
+import { whyNoSupervisedServers, whyNoVirtualTime } from './environment.ts'
 
 export interface Placement {
   /** Why virtual time works nowhere, as a sentence without its subject. */
@@ -53,9 +53,15 @@ const describePlace = ({ remote, capabilities = [], whyNotHere }: Placement): st
 }
 
 /** The line of `schism doctor`. */
-export const checkVirtualTime = async (building: ProbeRequest['building']): Promise<SupportCheck> => {
+export const checkVirtualTime = async (
+  building: ProbeRequest['building'],
+): Promise<SupportCheck> => {
   const find = (hasServers: boolean) => findPlacement({ hasServers, building })
-  const check = (state: SupportCheck['state'], says: string) => ({ name: 'virtual-time', state, says })
+  const check = (state: SupportCheck['state'], says: string) => ({
+    name: 'virtual-time',
+    state,
+    says,
+  })
   const programs = await find(false)
   if (programs.obstacle !== undefined)
     return check('limited', `${programs.obstacle}; programs run in real time`)

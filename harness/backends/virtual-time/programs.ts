@@ -10,7 +10,7 @@ import { createProgramCluster, type ProgramRun } from '../shared/maelstrom/proce
 import { SDK_VARIABLE } from '../shared/node/sdk-writer.ts'
 import { COVERAGE_SCRIPT, COVERAGE_SCRIPT_PATH, withCoverageScript } from './code/node-coverage.ts'
 import type { SupervisedDisks } from './disks.ts'
-import { type World, type SupervisedRun, supervisedEnvironment } from './environment.ts'
+import { type SupervisedRun, supervisedEnvironment, type World } from './environment.ts'
 import { createSupervisedFaults } from './faults.ts'
 import { isInJobContainer } from './in-engine/controller.ts'
 import { DATA_FOLDER, type ProgramSandbox, planProgramSandbox } from './program-sandbox.ts'

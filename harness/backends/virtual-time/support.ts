@@ -63,7 +63,9 @@ const serverAbilities: readonly Ability[] = [
   'freezer',
 ]
 
-export const listSupervisedAbilities = ({ program }: Pick<Target, 'program'>): readonly Ability[] => [
+export const listSupervisedAbilities = ({
+  program,
+}: Pick<Target, 'program'>): readonly Ability[] => [
   ...(program ? processAbilities : serverAbilities),
   'clock',
   'preemption',

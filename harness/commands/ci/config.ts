@@ -47,8 +47,7 @@ export const schemaFromParser = <Value>(
 
 const budget = { type: 'duration', unit: 'ms', min: 1, max: 24 * 86_400_000, summary: '' } as const
 
-/** Settings that the command line can override. */
-export const ciSettings = {
+const ciSettings = {
   unfinished: {
     type: 'choice',
     choices: ['unknown', 'pass'],

@@ -51,12 +51,10 @@ export class CiEventLog {
   failure: Reason | undefined
   private readonly path: string
 
-  /** @param print receives each JSON line that is written to the event file */
   constructor(
     folder: string,
     private readonly tookMs: () => number,
     private readonly progress: Progress,
-    private readonly print: (line: string) => void,
   ) {
     this.path = join(folder, ciFiles.events)
     writeAtomically(folder, ciFiles.events, '')
@@ -65,7 +63,6 @@ export class CiEventLog {
   readonly emit = (event: CiEvent): void => {
     const line = JSON.stringify({ version: 1, tMs: Math.round(this.tookMs()), ...event })
     this.write(`${line}\n`)
-    this.print(line)
     const text = describeEvent(event)
     if (text !== undefined) this.progress.printLine(text)
   }

@@ -23,7 +23,6 @@ const play = (names: readonly string[], matrix: number, given: Partial<CiOptions
     executor: { concurrency: () => 1, backlog: () => 1, run: async () => makeResult('valid') },
     folder,
     progress: new Progress('quiet'),
-    print: () => {},
     signal: new AbortController().signal,
   })
 

@@ -29,8 +29,6 @@ export interface MatrixOptions {
   readonly folder: string
   readonly executor: Executor
   readonly progress: Progress
-  /** Receives each JSON event line. */
-  readonly print: (line: string) => void
   /** Aborts when the user interrupts the run. */
   readonly signal: AbortSignal
 }
@@ -41,7 +39,7 @@ export const runMatrix = async (options: MatrixOptions): Promise<CiRecord> => {
   const startedAt = wallTime().toISOString()
   const timeBudget = new TimeBudget(budgetMs)
   const concurrency = executor.concurrency.bind(executor)
-  const events = new CiEventLog(folder, () => timeBudget.tookMs(), options.progress, options.print)
+  const events = new CiEventLog(folder, () => timeBudget.tookMs(), options.progress)
   const { emit } = events
   emit({ event: 'begin', cases: cases.length, matrix: all.length, ...omitUndefined({ shard }) })
   const order = budgetMs === undefined ? cases : sampleCases(cases, { seed, budgetMs, concurrency })

@@ -26,7 +26,7 @@ test('an unwritable report is an error for a valid matrix, but a violation outra
   mkdirSync(join(folder, 'junit.xml', 'x'), { recursive: true })
   const page = join(folder, 'no', 'where.md')
   const env = { GITHUB_STEP_SUMMARY: page }
-  expect(exitCodeOf(publishReports(makeRecord([makeCase()]), folder, 'text', env))).toBe(254)
+  expect(exitCodeOf(publishReports(makeRecord([makeCase()]), folder, false, env))).toBe(254)
   expect(said).toEqual([
     expect.stringMatching(/^schism: .*junit\.xml cannot be written: /),
     expect.stringMatching(/^schism: .*where\.md cannot be written: no such file or folder$/),
@@ -37,7 +37,7 @@ test('an unwritable report is an error for a valid matrix, but a violation outra
       publishReports(
         makeRecord([makeCase(sampleOutcomes.violation)], { code: 1 }),
         folder,
-        'text',
+        false,
         {},
       ),
     ),
@@ -49,7 +49,7 @@ test('the GitHub step summary stays within its size limit', () => {
   const cases = Array.from({ length: 40 }, () => makeCase(sampleOutcomes.violation))
   const sizeBehind = (written: number): number => {
     writeFileSync(page, 'x'.repeat(written))
-    publishReports(makeRecord(cases), folder, 'text', { GITHUB_STEP_SUMMARY: page })
+    publishReports(makeRecord(cases), folder, false, { GITHUB_STEP_SUMMARY: page })
     return readFileSync(page).length
   }
   expect(sizeBehind(0)).toBeGreaterThan(5000)
@@ -57,23 +57,16 @@ test('the GitHub step summary stays within its size limit', () => {
   expect(sizeBehind(MAX_SUMMARY_BYTES + 1)).toBe(MAX_SUMMARY_BYTES + 1)
 })
 
-test('if the event file cannot be written, nothing throws and events are still printed', () => {
-  const lines: string[] = []
+test('if the event file cannot be written, nothing throws', () => {
   const own = join(folder, 'events')
   mkdirSync(own)
-  const events = new CiEventLog(
-    own,
-    () => 5,
-    new Progress('quiet'),
-    (line) => lines.push(line),
-  )
+  const events = new CiEventLog(own, () => 5, new Progress('quiet'))
   events.emit({ event: 'begin', cases: 1, matrix: 1 })
   rmSync(own, { recursive: true })
   events.emit({ event: 'retry', name: 'a', nth: 1, reason: 'b' })
   expect(events.failure?.message).toMatch(
     /events\.ndjson cannot be written: no such file or folder/,
   )
-  expect(lines.map((line) => JSON.parse(line).event)).toEqual(['begin', 'retry'])
   expect(existsSync(own)).toBe(false)
   expect(readFileSync(join(folder, 'ci.json'), 'utf8')).toContain('"version": 1')
 })

@@ -12,9 +12,6 @@ import { type Conclusion, deriveConclusion, type Reason } from '../../../results
 import { withFileError, writeAtomically } from '../../../results/store.ts'
 import { classifyError } from '../../base/classify-error.ts'
 
-/** Format of the final output: text, or the JSON record. With `events`, everything was printed before. */
-export type OutputFormat = 'text' | 'json' | 'events'
-
 /** @throws StoreError if the folder cannot be created */
 export const makeFolder = (folder: string): void => {
   withFileError(folder, 'cannot be made', () => mkdirSync(folder, { recursive: true }))
@@ -27,7 +24,7 @@ export const makeFolder = (folder: string): void => {
 export const publishReports = (
   record: CiRecord,
   folder: string,
-  how: OutputFormat,
+  isJson: boolean,
   env: Readonly<Record<string, string | undefined>>,
 ): readonly Conclusion[] => {
   const write = (name: string, textOf: () => string) => () =>
@@ -47,8 +44,8 @@ export const publishReports = (
   })
   // GitHub also reads annotations from standard error; standard output is reserved for results.
   if (env.GITHUB_ACTIONS === 'true') for (const one of formatAnnotations(record)) console.error(one)
-  if (how === 'json') console.log(JSON.stringify(record, null, 2))
-  if (how === 'text') console.log(`${formatConsoleReport(record)}\nreports in ${folder}`)
+  if (isJson) console.log(JSON.stringify(record, null, 2))
+  else console.log(`${formatConsoleReport(record)}\nreports in ${folder}`)
   for (const { message } of failures) console.error(`schism: ${message}`)
   return [...listConclusions(record), deriveConclusion(failures)]
 }

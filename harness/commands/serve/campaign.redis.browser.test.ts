@@ -9,8 +9,8 @@ import { type SchismProcess, startQueue, startSchism, type TestQueue } from '../
 
 const cwd = mkdtempSync(join(tmpdir(), 'schism-campaign-page-'))
 const options = [
-  '--bug',
-  'RA4',
+  '-o',
+  'bug=RA4',
   '-w',
   'register',
   '--time-limit',
@@ -28,7 +28,7 @@ let server: SchismProcess
 beforeAll(async () => {
   queue = await startQueue()
   browser = await launchChromium()
-  campaign = startSchism(['campaign', 'raft', ...options, '--queue', queue.address], { cwd })
+  campaign = startSchism(['hunt', 'raft', '--all', ...options, '--queue', queue.address], { cwd })
   await campaign.awaitText(/waiting for a worker/)
   server = startSchism(['serve', '--port', '0'], { cwd })
 })

@@ -228,7 +228,7 @@ const indexPage = async (): Promise<HttpResponse> => {
     page.style,
     [],
     [
-      '<noscript>This page needs JavaScript; "schism runs" lists the same on a terminal.</noscript>',
+      '<noscript>This page needs JavaScript; "schism show" lists the same on a terminal.</noscript>',
       `<script>${checkInlineCode(page.script)}</script>`,
     ],
   )

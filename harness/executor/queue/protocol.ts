@@ -1,5 +1,5 @@
 /**
- * The messages that a coordinator (`schism ci`, `hunt` or `campaign` with `--queue`) and its workers exchange through Redis.
+ * The messages that a coordinator (a command with `--queue`) and its workers exchange through Redis.
  * The coordinator announces a session, with one BullMQ queue per backend. Each worker checks whether it can execute the
  * session's runs, and then takes jobs (the executor's `Job`) from the queues of the backends it supports. All entries are
  * signed (`signer.ts`). The schemas validate only the fields that the queue itself reads.

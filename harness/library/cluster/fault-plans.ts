@@ -8,15 +8,6 @@ export interface FaultPlans {
     readonly links: Links
     readonly kbitS?: number
   }
-  /** Flips bits in data files. */
-  readonly bitflip: {
-    readonly targets: Targets
-    readonly glob?: string
-    readonly seed: number
-    readonly killFirst?: true
-    readonly force?: true
-    readonly flips: number
-  }
   /** Makes clocks run too fast or too slow. */
   readonly 'clock-drift': {
     readonly targets: Targets
@@ -39,16 +30,6 @@ export interface FaultPlans {
     readonly ms: number
     readonly periodMs: number
   }
-  /** Overwrites parts of data files with other parts of the same file. */
-  readonly 'damage:copy-chunk': {
-    readonly targets: Targets
-    readonly glob?: string
-    readonly seed: number
-    readonly killFirst?: true
-    readonly force?: true
-    readonly chunks: number
-    readonly bytes: number
-  }
   /** Corrupts network packets (one wrong bit). */
   readonly corrupt: {
     readonly links: Links
@@ -64,34 +45,45 @@ export interface FaultPlans {
         readonly targets: Targets
         readonly share: number
       }
-  /** Kills nodes just before their n-th write, fsync or send (only --backend virtual-time). */
-  readonly 'syscall:crash': {
-    readonly targets: Targets
-    readonly call: 'write' | 'fsync' | 'send' | 'any' | 'sync-end'
-    readonly nth: number
-    readonly caller?: string
-    readonly losesUnsynced?: true
-    readonly keeps?: Readonly<Record<string, string>>
-    readonly duringRecovery?: true
-  }
   /** Kills and restarts nodes repeatedly. */
   readonly 'crash-loop': {
     readonly targets: Targets
     readonly periodMs?: number
   }
-  /** Holds the answer to one chosen request until the episode ends (only --backend virtual-time). */
-  readonly 'request:delay-answer': {
-    readonly from?: string
-    readonly to?: string
-    readonly request?: string
-    readonly nth?: number
+  /** Flips bits in data files. */
+  readonly 'damage:bitflip': {
+    readonly targets: Targets
+    readonly glob?: string
+    readonly seed: number
+    readonly killFirst?: true
+    readonly force?: true
+    readonly flips: number
   }
-  /** Holds one chosen request until the episode ends (only --backend virtual-time). */
-  readonly 'request:delay': {
-    readonly from?: string
-    readonly to?: string
-    readonly request?: string
-    readonly nth?: number
+  /** Overwrites parts of data files with other parts of the same file. */
+  readonly 'damage:copy-chunk': {
+    readonly targets: Targets
+    readonly glob?: string
+    readonly seed: number
+    readonly killFirst?: true
+    readonly force?: true
+    readonly chunks: number
+    readonly bytes: number
+  }
+  /** Restores the data of nodes from an older snapshot. */
+  readonly 'damage:snapshot-restore': {
+    readonly targets: Targets
+    readonly ageMs: number
+    readonly force?: true
+  }
+  /** Truncates data files. */
+  readonly 'damage:truncate': {
+    readonly targets: Targets
+    readonly glob?: string
+    readonly seed: number
+    readonly killFirst?: true
+    readonly force?: true
+    readonly files: number
+    readonly bytes: number
   }
   /** Makes every disk access fail with an I/O error (EIO). */
   readonly 'disk-error': {
@@ -110,71 +102,19 @@ export interface FaultPlans {
   readonly 'disk-stall': {
     readonly targets: Targets
   }
-  /** Takes nodes back to the version before, one after the other or all at once. */
-  readonly downgrade: {
-    readonly order: 'rolling' | 'together'
-    readonly nodes: 'all' | number
-  }
   /** Duplicates network packets. */
   readonly duplicate: {
     readonly links: Links
     readonly percent?: number
-  }
-  /** Fails a node’s n-th write (ENOSPC) or sync (EIO), once (only --backend virtual-time). */
-  readonly 'syscall:error': {
-    readonly targets: Targets
-    readonly call: 'write' | 'fsync'
-    readonly nth: number
   }
   /** Limits the number of open files. */
   readonly fds: {
     readonly targets: Targets
     readonly spare?: number
   }
-  /** Adds nodes to the running cluster, then removes them. */
-  readonly grow: {
-    readonly count: number
-    readonly force?: true
-  }
-  /** Resets the clients’ connections when a node sends one chosen request (only --backend virtual-time). */
-  readonly 'request:hang-up': {
-    readonly from?: string
-    readonly to?: string
-    readonly request?: string
-    readonly nth?: number
-  }
-  /** Holds the thread that makes a node’s n-th system call (only --backend virtual-time). */
-  readonly 'syscall:hold': {
-    readonly targets: Targets
-    readonly call: 'write' | 'fsync' | 'send' | 'any'
-    readonly nth: number
-  }
-  /** Kills the sender or the receiver of one chosen request (only --backend virtual-time). */
-  readonly 'request:kill': {
-    readonly from?: string
-    readonly to?: string
-    readonly request?: string
-    readonly nth?: number
-    readonly victim: 'sender' | 'receiver'
-    readonly heldMs?: number
-  }
   /** Kills processes (SIGKILL) and restarts them with their data. */
   readonly kill: {
     readonly targets: Targets
-  }
-  /** Drops the answer to one chosen request and resets its connection (only --backend virtual-time). */
-  readonly 'request:lose-answer': {
-    readonly from?: string
-    readonly to?: string
-    readonly request?: string
-    readonly nth?: number
-  }
-  /** Drops one chosen request and resets its connection (only --backend virtual-time). */
-  readonly 'request:lose': {
-    readonly from?: string
-    readonly to?: string
-    readonly request?: string
-    readonly nth?: number
   }
   /** Simulates a power failure: kills nodes and discards data that was not synced to disk. */
   readonly 'lose-unsynced': {
@@ -186,6 +126,29 @@ export interface FaultPlans {
     readonly links: Links
     readonly percent?: number
     readonly burst?: number
+  }
+  /** Adds nodes to the running cluster, then removes them. */
+  readonly 'membership:grow': {
+    readonly count: number
+    readonly force?: true
+  }
+  /** Replaces nodes with new, empty ones. */
+  readonly 'membership:replace': {
+    readonly targets: Targets
+    readonly force?: true
+  }
+  /** Requests conflicting membership changes from several nodes at the same time. */
+  readonly 'membership:rival-changes': {
+    readonly changes: readonly {
+      readonly via: readonly string[]
+      readonly remove: string
+    }[]
+    readonly periodMs: number
+  }
+  /** Removes nodes from the running cluster, then adds them again. */
+  readonly 'membership:shrink': {
+    readonly targets: Targets
+    readonly force?: true
   }
   /** Limits the memory of nodes, or makes the kernel kill them (OOM). */
   readonly memory:
@@ -251,7 +214,7 @@ export interface FaultPlans {
     readonly targets: Targets
     readonly process?: string
   }
-  /** Pauses threads of Go, C or Rust between two instructions (only --backend virtual-time). */
+  /** Pauses threads of Go, C or Rust between two instructions; only on virtual time. */
   readonly preempt: {
     readonly targets: Targets
     readonly ms: number
@@ -263,10 +226,49 @@ export interface FaultPlans {
     readonly percent?: number
     readonly gapMs?: number
   }
-  /** Replaces nodes with new, empty ones. */
-  readonly replace: {
-    readonly targets: Targets
-    readonly force?: true
+  /** Holds the answer until the episode ends. */
+  readonly 'request:delay-answer': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+  }
+  /** Holds the request until the episode ends. */
+  readonly 'request:delay': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+  }
+  /** Resets the clients’ connections while a node waits for the answer. */
+  readonly 'request:hang-up': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+  }
+  /** Kills the sender or the receiver of the request. */
+  readonly 'request:kill': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+    readonly victim: 'sender' | 'receiver'
+    readonly heldMs?: number
+  }
+  /** Drops the answer and resets its connection. */
+  readonly 'request:lose-answer': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
+  }
+  /** Drops the request and resets its connection. */
+  readonly 'request:lose': {
+    readonly from?: string
+    readonly to?: string
+    readonly request?: string
+    readonly nth?: number
   }
   /** Resets TCP connections. */
   readonly reset: {
@@ -278,19 +280,6 @@ export interface FaultPlans {
     readonly order?: 'rolling' | 'together'
     readonly by?: 'stop' | 'kill'
   }
-  /** Requests conflicting membership changes from several nodes at the same time. */
-  readonly 'membership:rival-changes': {
-    readonly changes: readonly {
-      readonly via: readonly string[]
-      readonly remove: string
-    }[]
-    readonly periodMs: number
-  }
-  /** Removes nodes from the running cluster, then adds them again. */
-  readonly shrink: {
-    readonly targets: Targets
-    readonly force?: true
-  }
   /** Delays network packets, with jitter. */
   readonly slow: {
     readonly links: Links
@@ -298,29 +287,40 @@ export interface FaultPlans {
     readonly jitterMs?: number
     readonly distribution?: 'uniform' | 'normal' | 'pareto'
   }
-  /** Restores the data of nodes from an older snapshot. */
-  readonly 'damage:snapshot-restore': {
-    readonly targets: Targets
-    readonly ageMs: number
-    readonly force?: true
-  }
   /** Stops processes gracefully (SIGTERM) and restarts them. */
   readonly stop: {
     readonly targets: Targets
     readonly graceMs?: number
   }
-  /** Truncates data files. */
-  readonly truncate: {
+  /** Kills nodes just before their n-th write, fsync or send. */
+  readonly 'syscall:crash': {
     readonly targets: Targets
-    readonly glob?: string
-    readonly seed: number
-    readonly killFirst?: true
-    readonly force?: true
-    readonly files: number
-    readonly bytes: number
+    readonly call: 'write' | 'fsync' | 'send' | 'any' | 'sync-end'
+    readonly nth: number
+    readonly caller?: string
+    readonly losesUnsynced?: true
+    readonly keeps?: Readonly<Record<string, string>>
+    readonly duringRecovery?: true
   }
-  /** Upgrades nodes to the next version, one after the other or all at once. */
-  readonly upgrade: {
+  /** Fails a node’s n-th write (ENOSPC) or sync (EIO), once. */
+  readonly 'syscall:error': {
+    readonly targets: Targets
+    readonly call: 'write' | 'fsync'
+    readonly nth: number
+  }
+  /** Holds the thread that makes a node’s n-th system call. */
+  readonly 'syscall:hold': {
+    readonly targets: Targets
+    readonly call: 'write' | 'fsync' | 'send' | 'any'
+    readonly nth: number
+  }
+  /** Takes nodes back to the version before. */
+  readonly 'version:downgrade': {
+    readonly order: 'rolling' | 'together'
+    readonly nodes: 'all' | number
+  }
+  /** Upgrades nodes to the next version. */
+  readonly 'version:upgrade': {
     readonly order: 'rolling' | 'together'
     readonly nodes: 'all' | number
   }

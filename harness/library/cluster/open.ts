@@ -2,14 +2,13 @@
 import { randomBytes } from 'node:crypto'
 import { z } from 'zod'
 import { omitUndefined } from '../../../results/defined.ts'
-import { parseFaults } from '../../run/schedule/short-form.ts'
 import { composeSystem, type UserSystem } from '../../../results/user-system.ts'
 import type { ClusterRequest, RunningCluster } from '../../backends/cluster.ts'
 import { READY_MS } from '../../backends/cluster.ts'
 import { type AttachedCluster, attachCluster } from '../../backends/docker/attached.ts'
 import { chooseStorage } from '../../backends/docker/disks/storage.ts'
 import { dockerCluster } from '../../backends/docker/docker.ts'
-import { loadPlugIns, requirePlugIn } from '../../base/catalog.ts'
+import { loadPlugIns } from '../../base/catalog.ts'
 import { UsageError } from '../../base/errors.ts'
 import { parseOptions } from '../../base/options.ts'
 import type { Ability } from '../../plugin/capabilities/abilities.ts'
@@ -18,6 +17,7 @@ import type { Fault } from '../../plugin/fault.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { chooseNodeCount } from '../../run/plan.ts'
 import { formatFirstIssue } from '../../run/schedule/check.ts'
+import { parseFaults } from '../../run/schedule/short-form.ts'
 import { buildTopology } from '../../run/schedule/topology.ts'
 import { NO_CLIENT } from '../../targets/no-client.ts'
 import { loadSystem } from '../../targets/resolve.ts'
@@ -89,7 +89,9 @@ export const startOwnedCluster = async (
   )
   const topology = buildTopology(system, nodes, version)
   const texts = Object.entries(asked.options).map(([name, value]) => [name, String(value)])
-  const needs = parseFaults(asked.faults, catalog.faults).map(({ name }) => [name, catalog.faults.get(name)!.needs] as const)
+  const needs = parseFaults(asked.faults, catalog.faults).map(
+    ({ name }) => [name, catalog.faults.get(name)!.needs] as const,
+  )
   const running: RunningCluster = await dockerCluster.up({
     ...context,
     runId: makeId(spec.system),

@@ -1,5 +1,5 @@
 /**
- * The caller's side of a `schism/run` call. The work happens in a child process (`main.ts`). That keeps drivers, the user's
+ * The caller's side of a call such as `runTest`. The work happens in a child process (`main.ts`). That keeps drivers, the user's
  * files, secret variables and uncaught errors out of the test process, which may also use fake timers.
  */
 import { isAbsolute } from 'node:path'
@@ -18,7 +18,7 @@ import { type Result, RunError } from './result.ts'
 /** How long to wait for the child after an abort if no run has started. A user's file may hang while it loads. */
 const LOADING_GRACE_MS = 30_000
 
-/** Runs one `schism/run` function in a child process. @throws UsageError; RunError if it fails; any error from `onEvent` */
+/** Runs one function such as `runTest` in a child process. @throws UsageError; RunError if it fails; any error from `onEvent` */
 export const callInChildProcess = async (
   name: RunCall['name'],
   given: CommonOptions,

@@ -1,4 +1,4 @@
-/** The progress events of a `schism/run` call. */
+/** The progress events of a call such as `runTest`. */
 import type { Outcome } from '../../../results/outcome.ts'
 
 /**

@@ -1,5 +1,5 @@
 /**
- * `schism/run`: whole runs from code. Each function rejects unless its runs had the expected outcome, so a test that just
+ * Whole runs from code. Each function rejects unless its runs had the expected outcome, so a test that just
  * awaits it fails on a violation or a missing verdict. docs/guides/library-runs.md is the guide.
  */
 import { UsageError } from '../../base/errors.ts'
@@ -28,7 +28,7 @@ export { type Finding, type Result, RunError } from './result.ts'
  * @example
  * ```ts
  * import assert from 'node:assert'
- * import { runTest } from 'schism/run'
+ * import { runTest } from 'schism'
  *
  * const result = await runTest({ system: 'raft', backend: 'sim', timeLimit: '2s', rate: 50, seed: 1 })
  * assert.equal(result.outcome, 'valid')
@@ -45,7 +45,7 @@ export const runTest = (options: TestOptions): Promise<Result> =>
  * @example
  * ```ts
  * import assert from 'node:assert'
- * import { hunt } from 'schism/run'
+ * import { hunt } from 'schism'
  *
  * const result = await hunt({ system: 'raft', faults: ['kill'], timeLimit: '3s', rate: 20, seeds: '1..2', jobs: 1 })
  * assert.equal(result.runs.length, 2)
@@ -62,7 +62,7 @@ export const hunt = (options: HuntOptions): Promise<Result> => callInChildProces
  * @example
  * ```ts
  * import assert from 'node:assert'
- * import { runTest, shrink } from 'schism/run'
+ * import { runTest, shrink } from 'schism'
  *
  * const failed = await runTest({
  *   system: 'raft',
@@ -89,7 +89,7 @@ export const shrink = async (run: Result | Path, options: ShrinkOptions = {}): P
  * @example
  * ```ts
  * import assert from 'node:assert'
- * import { replay, runTest } from 'schism/run'
+ * import { replay, runTest } from 'schism'
  *
  * const failed = await runTest({
  *   system: 'raft',

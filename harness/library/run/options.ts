@@ -1,4 +1,4 @@
-/** The options of the functions in `schism/run`. `parse-options.ts` checks them. */
+/** The options of the functions in `index.ts`. `parse-options.ts` checks them. */
 import type { EntryName, ParameterName } from '../../../results/run-parameters.ts'
 import type { Written, WrittenSystem } from '../../commands/ci/config.ts'
 import type { RunEvent } from './events.ts'

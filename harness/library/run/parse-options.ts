@@ -66,7 +66,7 @@ const parameterField = (name: ParameterName) => {
   return (name === 'faults' ? z.preprocess(joinList, one) : one).optional()
 }
 
-/** Creates the options parser for one `schism/run` function. The types ensure that the schema's fields match `Options`. */
+/** Creates the options parser for one function such as `runTest`. The types ensure that the schema's fields match `Options`. */
 const parserFor =
   <Options>(call: string) =>
   <Fields extends { readonly [Name in keyof Options]?: z.ZodType } & z.ZodRawShape>(

@@ -29,7 +29,7 @@ import {
 } from './parse-options.ts'
 import type { Result } from './result.ts'
 
-/** A call of a `schism/run` function, as plain data that can be sent to the child process. */
+/** A call of a function such as `runTest`, as plain data that can be sent to the child process. */
 export interface RunCall {
   readonly name: keyof typeof performers
   /** The ID or folder of the recorded run. Only `shrink` and `replay` have one. */

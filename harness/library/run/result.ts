@@ -60,7 +60,7 @@ const describeFailure = ({ outcome, reasons, anomalies }: Result): string =>
  * @example
  * ```ts
  * import assert from 'node:assert'
- * import { RunError, runTest } from 'schism/run'
+ * import { RunError, runTest } from 'schism'
  *
  * const error = await runTest({ system: 'raft', signal: AbortSignal.abort() }).catch((error) => error)
  * assert(error instanceof RunError)

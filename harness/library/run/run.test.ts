@@ -1,4 +1,4 @@
-/** Tests the built `schism/run`, because it starts child processes. */
+/** Tests the built `runTest` and its siblings, because it starts child processes. */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

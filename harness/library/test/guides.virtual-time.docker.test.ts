@@ -49,7 +49,8 @@ test('the test in the README finds the double charge', async () => {
   const at = createProject()
   await installShop(at)
   for (const step of readSteps('../README.md')) await runGuideStep(step, at)
-  const words = '--faults partition:payments-to-worker --time-limit 6 --backend virtual-time --seed 1'
+  const words =
+    '--faults partition:payments-to-worker --time-limit 6 --backend virtual-time --seed 1'
   const text = `BUGS=no-payment-key npx schism test app.schism.js ${words}   # exit code 1: duplicated`
   await runGuideStep({ text }, at)
 })

@@ -14,7 +14,7 @@ export const done: Generator<never> = { step: () => finished, update: () => done
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, iterate } from 'schism/generators'
+ * import { dryRun, iterate } from 'schism'
  *
  * const adds = iterate(1, (n) => (n > 3 ? undefined : [{ f: 'add', value: n }, n + 1]))
  * assert.deepEqual((await dryRun(adds)).map(({ value }) => value), [1, 2, 3])
@@ -42,7 +42,7 @@ export class Draws {
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, iterateRandomly, stream } from 'schism/generators'
+ * import { dryRun, iterateRandomly, stream } from 'schism'
  *
  * const writes = iterateRandomly(stream(1), 0, (draws, n) => [{ f: 'write', key: draws.int(0, 4), value: n }, n + 1])
  * assert.equal(new Set((await dryRun(writes)).map(({ key }) => key)).size, 5)
@@ -88,7 +88,7 @@ class Iterate<S, C extends Call> implements Generator<C> {
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, repeat } from 'schism/generators'
+ * import { dryRun, repeat } from 'schism'
  *
  * const calls = await dryRun(repeat({ f: 'read', value: null }), { maxCalls: 2 })
  * assert.deepEqual(calls.map(({ f }) => f), ['read', 'read'])
@@ -101,7 +101,7 @@ export const repeat = <C extends Call>(call: C): Generator<C> => iterate(0, () =
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, once } from 'schism/generators'
+ * import { dryRun, once } from 'schism'
  *
  * assert.equal((await dryRun(once({ f: 'read', value: null }))).length, 1)
  * ```
@@ -115,7 +115,7 @@ export const once = <C extends Call>(call: C): Generator<C> =>
  * ```ts
  * import assert from 'node:assert/strict'
  * import type { Call } from 'schism'
- * import { dryRun, once, sequence } from 'schism/generators'
+ * import { dryRun, once, sequence } from 'schism'
  *
  * const calls = await dryRun(sequence<Call>(once({ f: 'write', value: 1 }), once({ f: 'read', value: null })))
  * assert.deepEqual(calls.map(({ f, time }) => [f, time]), [['write', 0], ['read', 0]])

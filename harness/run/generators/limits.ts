@@ -9,7 +9,7 @@ import { copyCallStep, done, wrapStep } from './basic.ts'
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, later, milliseconds, once } from 'schism/generators'
+ * import { dryRun, later, milliseconds, once } from 'schism'
  *
  * const [read] = await dryRun(later(milliseconds(500), once({ f: 'read', value: null })))
  * assert.equal(read?.time, milliseconds(500))
@@ -37,7 +37,7 @@ const from = <C extends Call>(begin: number, generator: Generator<C>): Generator
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, limit, repeat } from 'schism/generators'
+ * import { dryRun, limit, repeat } from 'schism'
  *
  * assert.equal((await dryRun(limit(5, repeat({ f: 'read', value: null })))).length, 5)
  * ```
@@ -68,7 +68,7 @@ class Limit<C extends Call> implements Generator<C> {
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, milliseconds, repeat, timeLimit } from 'schism/generators'
+ * import { dryRun, milliseconds, repeat, timeLimit } from 'schism'
  *
  * const calls = await dryRun(timeLimit(milliseconds(25), repeat({ f: 'read', value: null })), { threads: 1 })
  * assert.deepEqual(calls.map(({ time }) => time), [0, 10, 20].map(milliseconds))
@@ -115,7 +115,7 @@ const CATCH_UP = 10
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, milliseconds, repeat, stagger, stream, timeLimit } from 'schism/generators'
+ * import { dryRun, milliseconds, repeat, stagger, stream, timeLimit } from 'schism'
  *
  * const reads = stagger(milliseconds(100), stream(1), repeat({ f: 'read', value: null }))
  * const calls = await dryRun(timeLimit(milliseconds(10_000), reads))

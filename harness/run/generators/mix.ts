@@ -11,7 +11,7 @@ import { pickEarlierStep, wrapStep } from './basic.ts'
  * ```ts
  * import assert from 'node:assert/strict'
  * import type { Call } from 'schism'
- * import { dryRun, mix, repeat, stream } from 'schism/generators'
+ * import { dryRun, mix, repeat, stream } from 'schism'
  *
  * const calls = await dryRun(mix<Call>(stream(1), [repeat({ f: 'add', value: 1 }), repeat({ f: 'read', value: null })]))
  * assert.deepEqual(new Set(calls.map(({ f }) => f)), new Set(['add', 'read']))

@@ -15,7 +15,7 @@ import { runOnThreadGroups, synchronize } from './threads.ts'
  * ```ts
  * import assert from 'node:assert/strict'
  * import type { Call } from 'schism'
- * import { dryRun, limit, perKey, repeat } from 'schism/generators'
+ * import { dryRun, limit, perKey, repeat } from 'schism'
  *
  * const reads = perKey<Call>(3, () => limit(2, repeat({ f: 'read', value: null })))
  * const calls = await dryRun(reads, { threads: 3, maxCalls: 4 })

@@ -21,7 +21,7 @@ export const synchronize = <C extends Call>(generator: Generator<C>): Generator<
  * ```ts
  * import assert from 'node:assert/strict'
  * import type { Call } from 'schism'
- * import { dryRun, milliseconds, once, phases } from 'schism/generators'
+ * import { dryRun, milliseconds, once, phases } from 'schism'
  *
  * const calls = await dryRun(phases<Call>(once({ f: 'write', value: 1 }), once({ f: 'read', value: null })))
  * assert.deepEqual(calls.map(({ f, time }) => [f, time]), [['write', 0], ['read', milliseconds(10)]])
@@ -58,7 +58,7 @@ interface Share<C extends Call> {
  * ```ts
  * import assert from 'node:assert/strict'
  * import type { Call } from 'schism'
- * import { dryRun, repeat, reserve } from 'schism/generators'
+ * import { dryRun, repeat, reserve } from 'schism'
  *
  * const calls = await dryRun(reserve<Call>([[1, repeat({ f: 'add', value: 1 })]], repeat({ f: 'read', value: null })))
  * assert.ok(calls.every(({ f, process }) => f === (process === 0 ? 'add' : 'read')))
@@ -90,7 +90,7 @@ export const reserve = <C extends Call>(
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, eachThread, once } from 'schism/generators'
+ * import { dryRun, eachThread, once } from 'schism'
  *
  * const calls = await dryRun(eachThread(once({ f: 'read', value: null })), { threads: 3 })
  * assert.deepEqual(calls.map(({ process }) => process), [0, 1, 2])

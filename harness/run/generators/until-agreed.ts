@@ -12,7 +12,7 @@ import { eachThread } from './threads.ts'
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, repeat, untilOk } from 'schism/generators'
+ * import { dryRun, repeat, untilOk } from 'schism'
  *
  * let tries = 0
  * const answer = () => (++tries < 3 ? assert.fail('no leader') : null)
@@ -50,7 +50,7 @@ const PAUSE_NS = milliseconds(250)
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, readByAll } from 'schism/generators'
+ * import { dryRun, readByAll } from 'schism'
  *
  * const reads = ['x', 'y'].map((key) => ({ f: 'read', key, value: null }))
  * assert.equal((await dryRun(readByAll(reads), { threads: 3 })).length, 6)
@@ -95,7 +95,7 @@ export const unorderedKey = (numbers: readonly number[]): string =>
  * ```ts
  * import assert from 'node:assert/strict'
  * import type { Call } from 'schism'
- * import { dryRun, milliseconds, untilAgreed } from 'schism/generators'
+ * import { dryRun, milliseconds, untilAgreed } from 'schism'
  *
  * const final = untilAgreed<Call>({ reads: [{ f: 'read', value: null }], seen: String, withinNs: milliseconds(5000) })
  * // The two replicas differ in the first round, and agree in the second.

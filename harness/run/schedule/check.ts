@@ -45,7 +45,10 @@ export const checkSchedule = (
   schedule: Schedule,
   context: ScheduleContext,
 ): Schedule => {
-  const planned = schedule.episodes.map((one) => ({ ...one, fault: resolveFaultAlias(one.fault, context.faults) }))
+  const planned = schedule.episodes.map((one) => ({
+    ...one,
+    fault: resolveFaultAlias(one.fault, context.faults),
+  }))
   const episodes: PlannedEpisode[] = []
   const checkEpisode = (episode: PlannedEpisode, place: number): readonly (() => unknown)[] => {
     const where = `${source}: episodes.${place}`

@@ -4,7 +4,7 @@ import { random } from '../../base/random.ts'
 import type { Topology } from '../../plugin/topology.ts'
 import { checkPlan } from './check.ts'
 import { hasPossiblePlan } from './generate.ts'
-import { applyShortForm } from './short-form.ts'
+import { applyShortForm, formatFault, parseFaults } from './short-form.ts'
 
 const faults = await loadPlugIns('faults')
 const member = (name: string, service = name) => ({ name, service, role: service, serves: true })
@@ -17,7 +17,8 @@ const topology: Topology = {
   helpers: [member('db')],
   hasPrimaries: false,
 }
-const plan = (text: string) => applyShortForm(text, faults, topology).plan(topology, random(1), 0)
+const plan = (text: string) =>
+  applyShortForm(parseFaults([text], faults)[0]!, faults, topology).plan(topology, random(1), 0)
 const both = (from: string, to: string) => [
   { from, to },
   { from: to, to: from },
@@ -78,4 +79,22 @@ test('every fault that has targets or links needs no more than its place', () =>
 test('a written plan gets the same defaults', () => {
   const written = { fault: 'slow', plan: { links: both('api', 'db') } }
   expect(checkPlan('plan', written, { faults, topology })).toEqual(plan('slow:api-db'))
+})
+
+test.each([
+  ['syscall:crash:api', ['syscall:crash:api']],
+  ['syscall:api', ['syscall:crash:api', 'syscall:error:api', 'syscall:hold:api']],
+  ['version', ['version:downgrade', 'version:upgrade']],
+  ['crash-at-call:api', ['syscall:crash:api']],
+  ['request:kill', ['request:kill']],
+])('%s names the faults %j', (text, expected) => {
+  const choices = parseFaults([text], faults)
+  expect(choices.map(formatFault)).toEqual(expected)
+  for (const { name } of choices) expect(faults.has(name), name).toBe(true)
+})
+
+test('a misspelled kind is not taken for a node', () => {
+  expect(() => parseFaults(['damage:bitflp'], faults)).toThrow(
+    'fault damage:bitflp: unknown kind "bitflp"; did you mean "bitflip"?',
+  )
 })

@@ -59,13 +59,13 @@ const runSession = async (
   { hunt = etcd, violates = (_: RunRecord): boolean => false, warn = (_: string): void => {} } = {},
 ): Promise<RunRecord[]> => {
   const runs: RunRecord[] = []
+  const record = openCampaignRecord(folder, 'etcd', {}, warn)
   await new Campaign({
-    record: openCampaignRecord(folder, 'etcd', {}, warn),
+    record,
     folder,
     hunt,
     backend: hunt.backend,
     catalog,
-    createChooser: (state) => createGuidedChooser(hunt, state, catalog, true),
     executor: {
       backlog: () => 1,
       run: async ({ spec }) => {
@@ -82,7 +82,7 @@ const runSession = async (
     printLine: () => {},
     warn,
     signal: new AbortController().signal,
-  }).run()
+  }).run(createGuidedChooser(hunt, record, catalog, true))
   return runs
 }
 

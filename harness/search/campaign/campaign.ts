@@ -1,5 +1,5 @@
 /**
- * A campaign is a hunt that continues after a violation and saves its state between sessions. It first retries the runs that
+ * A campaign (`hunt --all`) continues after a violation and saves its state between sessions. It first retries the runs that
  * failed in earlier sessions. Then it gets new runs from the chooser of hunts (`../hunt/choosers.ts`), and between them it
  * repeats its findings, to measure how often they occur and to notice when they are fixed (`findings.ts`).
  */
@@ -11,20 +11,18 @@ import {
 } from '../../../results/campaign.ts'
 import { omitUndefined } from '../../../results/defined.ts'
 import type { Reason } from '../../../results/outcome.ts'
-import { describeRuleCoverage } from '../../../results/report/rules.ts'
 import type { RunRecord } from '../../../results/run.ts'
 import { writeAtomically } from '../../../results/store.ts'
 import type { Catalog } from '../../base/catalog.ts'
+import { classifyError } from '../../base/classify-error.ts'
 import { wallTime } from '../../base/clock.ts'
 import { collectErrorMessages, UsageError } from '../../base/errors.ts'
 import { createSerialQueue } from '../../base/promises.ts'
 import { describeRun, type RunResult } from '../../executor/executor.ts'
 import { reproduces } from '../../executor/reproduction.ts'
-import type { CombinedConclusion } from '../../judge/conclusions.ts'
 import { planRun } from '../../run/plan.ts'
 import { findingToRequest } from '../../run/request.ts'
 import { listExternalCode, listTextOptions, requireTrust } from '../../run/trust.ts'
-import type { ChooserState } from '../hunt/choosers.ts'
 import { drawRun, type Hunt } from '../hunt/draw.ts'
 import { type RunChooser, Search, type SearchOptions } from '../hunt/search.ts'
 import { type Finding, makeFinding, type SearchEffort } from '../minimize/finding.ts'
@@ -44,7 +42,6 @@ export interface CampaignOptions extends SearchOptions {
   readonly folder: string
   readonly hunt: Hunt
   readonly catalog: Catalog
-  readonly createChooser: (state: ChooserState) => RunChooser
   /** Minimizes a violation for at most `limitMs`, and stores the smallest run. */
   readonly minimize: (
     violation: Violation,
@@ -65,7 +62,7 @@ const SAVES_PER_PROGRESS_LINE = 10
 
 export class Campaign {
   private readonly findings: FindingTracker
-  private readonly search: Search
+  readonly search: Search
   private readonly earlier: Pick<CampaignRecord, 'outcomes' | 'repeats' | 'tookMs'>
   private readonly oldSeeds: { readonly finding: CampaignFinding; readonly seed: number }[]
   /** Descriptions of the work in progress. */
@@ -87,8 +84,8 @@ export class Campaign {
     )
   }
 
-  /** Runs one session. @throws if a minimized run cannot be stored */
-  async run(): Promise<void> {
+  /** Runs one session. @returns why it is not valid: it ended early, or neither reproduced nor closed an open finding */
+  async run(chooser: RunChooser): Promise<readonly Reason[]> {
     const { listWorkers, printLine } = this.options
     let saves = 0
     this.save(true)
@@ -97,25 +94,24 @@ export class Campaign {
       if (++saves % SAVES_PER_PROGRESS_LINE === 0) printLine(this.describeSession())
     }, SAVE_MS)
     try {
-      await this.search.run(this.chooseNewRuns(), {
+      await this.search.run(this.countNewRuns(chooser), {
         start: (hasRunsLeft) => this.startRepetition(hasRunsLeft),
         // With a queue, keep starting runs while violations wait to be minimized. Without a queue, the minimizer needs this
         // machine's cores, so new runs wait.
         countWaiting: () => (listWorkers ? Math.min(this.waiting, MAX_WAITING) : 0),
       })
+      return this.findings.open
+        .filter((finding) => !this.findings.isSeen(finding))
+        .map(({ id, says }) => ({ code: 'too-few-verdicts', message: `${id} is open: ${says}` }))
+    } catch (error) {
+      // The findings so far are still reported.
+      const { code, message } = classifyError(error)
+      if (code === 'bug') throw error
+      return [{ code, message: `the hunt ended early: ${message}` }]
     } finally {
       clearInterval(timer)
       this.save(false)
     }
-  }
-
-  /** Computes the session's outcome. It is not valid if the session neither reproduced nor closed some open finding. */
-  conclude(more: readonly Reason[]): CombinedConclusion {
-    const unseen = this.findings.open.filter((finding) => !this.findings.isSeen(finding))
-    const open = unseen.map(
-      ({ id, says }): Reason => ({ code: 'too-few-verdicts', message: `${id} is open: ${says}` }),
-    )
-    return this.search.conclude([...more, ...open], this.options.hunt.expect)
   }
 
   /** Summarizes this session's progress in one line. */
@@ -123,14 +119,8 @@ export class Campaign {
     return describeProgress(this.options.record, this.earlier)
   }
 
-  /** Says which rules the runs of this session have not tested. */
-  describeRules(): readonly string[] {
-    return describeRuleCoverage(this.search.tally.rules)
-  }
-
-  private chooseNewRuns(): RunChooser {
-    const { record, createChooser } = this.options
-    const chooser = createChooser(record)
+  private countNewRuns(chooser: RunChooser): RunChooser {
+    const { record } = this.options
     return {
       ...chooser,
       next: () => {

@@ -22,7 +22,7 @@ export const describeConfiguration = (
   { schism, files, commit }: RunInputs,
 ): CampaignRecord['configuration'] => {
   const parameters = parameterNames.flatMap((name) => {
-    const value = name === 'seed' ? undefined : hunt[name]
+    const value = name === 'seed' ? undefined : (name === 'faults' && hunt.shortForms) || hunt[name]
     return value === undefined ? [] : [[toOptionName(name), String(value)]]
   })
   const short = Object.entries({ ...files, ...omitUndefined({ commit }) }).map(([name, digest]) => [

@@ -1,4 +1,4 @@
-/** A hunt is a search that remembers every run, and by default stops at the first violation. */
+/** A hunt is a search that remembers every run, and stops at the first violation unless it is part of a campaign. */
 import type { Reason } from '../../../results/outcome.ts'
 import type { CombinedConclusion } from '../../judge/conclusions.ts'
 import { findViolation, type Violation } from '../minimize/violation.ts'
@@ -7,8 +7,10 @@ import { type RunChooser, Search, type SearchOptions } from './search.ts'
 
 export interface HuntOptions extends SearchOptions {
   readonly chooser: RunChooser
-  /** Whether to stop at the first violation, or to count all of them. */
-  readonly until: 'violation' | 'end'
+  /** Executes the runs to the end of the budget, and returns its own reasons why the hunt is not valid. */
+  readonly campaign?:
+    | { readonly search: Search; run(chooser: RunChooser): Promise<readonly Reason[]> }
+    | undefined
   readonly expect?: string | undefined
   /** Called after each run. */
   readonly onProgress?: (coverage: Coverage) => void
@@ -23,27 +25,28 @@ export interface HuntResult {
 
 /** Executes runs until the first violation or the end of the budget. @throws UsageError if a run cannot be planned */
 export const runHunt = async (options: HuntOptions): Promise<HuntResult> => {
-  const { chooser, until, maxRuns, expect, onProgress } = options
-  const search = new Search(options)
+  const { chooser, campaign, maxRuns, expect, onProgress } = options
+  const search = campaign?.search ?? new Search(options)
   const coverage = new Coverage()
   let violation: Violation | undefined
-  await search.run({
+  const watched: RunChooser = {
     ...chooser,
     learn: (run, result) => {
       coverage.add(run, result, search.tookMs)
       coverage.rules = search.tally.rules
       const found = findViolation(result)
       if (found && found.run.seed < (violation?.run.seed ?? Infinity)) violation = found
-      if (result.verdict.outcome === 'violation' && until === 'violation') search.stop()
+      if (result.verdict.outcome === 'violation' && campaign === undefined) search.stop()
       onProgress?.(coverage)
       return chooser.learn(run, result)
     },
-  })
+  }
+  const more = campaign ? await campaign.run(watched) : await search.run(watched).then(() => [])
   coverage.sweep = chooser.measureSweep?.() ?? []
   coverage.learned = chooser.describeSystem?.() ?? []
-  const { runs } = search.tally
+  const runs = coverage.runs.length
   const message = `ran ${runs} of ${maxRuns} runs before the time limit (--budget)`
   const isCutShort = runs < maxRuns && Number.isFinite(maxRuns) && search.leftMs <= 0
   const unfinished: Reason[] = isCutShort ? [{ code: 'not-run', message }] : []
-  return { coverage, violation, summary: search.conclude(unfinished, expect) }
+  return { coverage, violation, summary: search.conclude([...more, ...unfinished], expect) }
 }

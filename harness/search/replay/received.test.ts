@@ -213,8 +213,7 @@ test("a tampered text option of the user's system needs trust, like code", async
 
 test("a tampered text option of the user's workload needs trust, even if run.json renames the workload", async () => {
   const { schism, write, edit, read } = makeProject({ isIsolated: false })
-  const base =
-    "import { loadWorkload } from 'schism/workloads'\nconst base = await loadWorkload('register')"
+  const base = "import { loadWorkload } from 'schism'\nconst base = await loadWorkload('register')"
   const options = "{ ...base.options, token: { type: 'text', summary: 'a', default: 'none' } }"
   write('mine.mjs', `${base}\nexport default { ...base, options: ${options} }`)
   await schism('test raft --backend sim -w ./mine.mjs --time-limit 3 --rate 30 -o token=Mark-55abc')

@@ -100,7 +100,7 @@ test.each([
 
 test('shrink minimizes a simulated run', async () => {
   const run =
-    'test raft --backend sim --bug RA4 -w set -f partition --time-limit 4 --rate 30 --seed 1'
+    'test raft --backend sim --option bug=RA4 -w set -f partition --time-limit 4 --rate 30 --seed 1'
   expect((await schism(...run.split(' '))).exitCode).toBe(1)
   const { exitCode, stdout } = await schism('shrink', 'latest', '--jobs', '1', '--json')
   const { before, after } = JSON.parse(stdout).hunt

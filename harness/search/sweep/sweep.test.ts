@@ -180,7 +180,9 @@ test('an unlikely way to fail begins before the likeliest one is used up', () =>
     )
     return { calls, events: copies }
   }
-  const faults = search(['request:lose-answer', 'request:hang-up'], undefined, see).runs.map(describeFaults)
+  const faults = search(['request:lose-answer', 'request:hang-up'], undefined, see).runs.map(
+    describeFaults,
+  )
   const first = faults.findIndex((one) => one.startsWith('request:hang-up'))
   expect(first).toBeGreaterThan(3)
   expect(faults.slice(first).join()).toContain('request:lose-answer READ')

@@ -107,7 +107,11 @@ test.concurrent.each(['virtual-time', 'docker'])(
 )
 
 test.concurrent('an effect is lost if the CronJob has run, and has not sent it', async () => {
-  const { exitCode, text } = await play('test --backend virtual-time --faults none', '* * * * *', '/')
+  const { exitCode, text } = await play(
+    'test --backend virtual-time --faults none',
+    '* * * * *',
+    '/',
+  )
   expect(exitCode, text).toBe(1)
 })
 

@@ -5,8 +5,8 @@
  */
 import { z } from 'zod'
 import { targets } from '../../../harness/index.ts'
-import { membershipHealing, planRemoval, removeMembers } from './membership.ts'
 import { defineNodeFault } from '../../shared/nodes.ts'
+import { membershipHealing, planRemoval, removeMembers } from './membership.ts'
 
 export default defineNodeFault({
   summary: 'replaces nodes with new, empty ones',

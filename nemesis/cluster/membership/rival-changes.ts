@@ -7,7 +7,12 @@
  */
 import { setMaxListeners } from 'node:events'
 import { z } from 'zod'
-import { type ClusterWith, defineFault, type Membership, unknownTargets } from '../../../harness/index.ts'
+import {
+  type ClusterWith,
+  defineFault,
+  type Membership,
+  unknownTargets,
+} from '../../../harness/index.ts'
 import { membershipHealing } from './membership.ts'
 
 const schema = z.strictObject({

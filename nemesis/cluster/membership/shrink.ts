@@ -5,8 +5,8 @@
  */
 import { z } from 'zod'
 import { maxTargetCount, targets } from '../../../harness/index.ts'
-import { membershipHealing, planRemoval, removeMembers } from './membership.ts'
 import { defineNodeFault } from '../../shared/nodes.ts'
+import { membershipHealing, planRemoval, removeMembers } from './membership.ts'
 
 export default defineNodeFault({
   summary: 'removes nodes from the running cluster, then adds them again',

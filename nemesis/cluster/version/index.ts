@@ -25,10 +25,7 @@ type Plan = z.infer<typeof schema>
 type NodeVersions = Readonly<Record<string, string>>
 type VersionChange = { readonly from: NodeVersions; readonly to: NodeVersions }
 
-const defineVersionFault = (
-  direction: 1 | -1,
-  summary: string,
-): Fault<Plan, VersionChange> =>
+const defineVersionFault = (direction: 1 | -1, summary: string): Fault<Plan, VersionChange> =>
   defineFault({
     summary,
     schema,

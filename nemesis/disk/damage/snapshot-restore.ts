@@ -6,6 +6,7 @@
  */
 import { z } from 'zod'
 import { targets } from '../../../harness/index.ts'
+import { checkProcessesGone, defineNodeFault, listNodeNames } from '../../shared/nodes.ts'
 import {
   checkDamageHealed,
   healDamage,
@@ -13,7 +14,6 @@ import {
   rejectMajorityDamage,
   resolveDamageTargets,
 } from './damage.ts'
-import { checkProcessesGone, defineNodeFault, listNodeNames } from '../../shared/nodes.ts'
 
 export default defineNodeFault({
   summary: 'restores the data of nodes from an older snapshot',

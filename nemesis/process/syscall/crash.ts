@@ -4,6 +4,9 @@
  */
 import { z } from 'zod'
 import { type ClusterWith, type Evidence, planTargets } from '../../../harness/index.ts'
+import { listSyncCrashPoints } from '../../shared/crash-points.ts'
+import { crashState, describeLoss, rejectUnknownNodes } from '../../shared/crash-states.ts'
+import { checkProcessesRunning, defineNodeFault, startNodes } from '../../shared/nodes.ts'
 import {
   awaitBreakpoints,
   type BreakpointInjection,
@@ -11,9 +14,6 @@ import {
   checkBreakpoints,
   findBreakpointWarning,
 } from './breakpoints.ts'
-import { listSyncCrashPoints } from '../../shared/crash-points.ts'
-import { crashState, describeLoss, rejectUnknownNodes } from '../../shared/crash-states.ts'
-import { checkProcessesRunning, defineNodeFault, startNodes } from '../../shared/nodes.ts'
 
 /** A plan with `keeps` means one exact state, so it has an effect only once the power has failed. */
 const describePowerFailure = async (

@@ -9,14 +9,10 @@
  */
 import { z } from 'zod'
 import { planTargets } from '../../../harness/index.ts'
-import {
-  awaitBreakpoints,
-  breakpointPlanFields,
-  findBreakpointWarning,
-} from './breakpoints.ts'
 import { listErrorPoints } from '../../shared/crash-points.ts'
 import { checkDisksHealed } from '../../shared/disks.ts'
 import { defineNodeFault, listNodeNames, startNodes } from '../../shared/nodes.ts'
+import { awaitBreakpoints, breakpointPlanFields, findBreakpointWarning } from './breakpoints.ts'
 
 export default defineNodeFault({
   summary: 'fails a node’s n-th write (ENOSPC) or sync (EIO), once',

@@ -4,13 +4,13 @@
  */
 import { z } from 'zod'
 import { type FaultPoint, planTargets, type RecordedRun } from '../../../harness/index.ts'
+import { defineNodeFault } from '../../shared/nodes.ts'
 import {
   awaitBreakpoints,
   breakpointPlanFields,
   checkBreakpoints,
   findBreakpointWarning,
 } from './breakpoints.ts'
-import { defineNodeFault } from '../../shared/nodes.ts'
 
 /** A sync belongs to the last request to its node, if that came this recently; s. */
 const RESPONSE_S = 0.01

@@ -6,7 +6,8 @@ import { digest, root } from '../sources.ts'
 
 const BACKEND = join(root, 'harness/backends/virtual-time')
 
-const listFiles = (...names: readonly string[]) => names.map((name) => `${name}.virtual-time.test.ts`)
+const listFiles = (...names: readonly string[]) =>
+  names.map((name) => `${name}.virtual-time.test.ts`)
 
 /** These tests take minutes, because the supervisor steps through 20,000 instructions of each loop. */
 const LOOPS = 'would spin|a thread that loops'

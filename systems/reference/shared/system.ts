@@ -64,7 +64,7 @@ interface Declaration<Bug extends string, O extends Options>
 /**
  * Declares a reference system. Its containers run the same program as the simulation.
  * @param file the file that exports the system: `import.meta.filename`
- * @param bugs the seeded bugs, of which `--bug` enables one
+ * @param bugs the seeded bugs, of which the option `bug` enables one
  */
 export const defineReferenceSystem = <Bug extends string, const O extends Options>(
   file: string,

@@ -11,7 +11,8 @@ const STORE = join(import.meta.dirname, '../../../search/hunt/testing/compacting
 
 test('the message log has each write, sync and rename of a program, between its messages', () =>
   withTempFolder(async (cwd) => {
-    const words = '--workload lin-kv --nodes 3 --time-limit 4 --rate 50 --seed 1 --backend virtual-time'
+    const words =
+      '--workload lin-kv --nodes 3 --time-limit 4 --rate 50 --seed 1 --backend virtual-time'
     const result = await commandIn({ cwd })(
       'test',
       '--program',

@@ -105,7 +105,9 @@ export const ensureJobImage = async (
   const image = await ensureLatest(engine, 'virtual-time', recipe, request, (build) =>
     build([{ header: { name: 'Dockerfile' }, text: Dockerfile }]),
   )
-  const relay = toImagePath(join(root, 'dist/packed/harness/backends/virtual-time/in-engine/relay.js'))
+  const relay = toImagePath(
+    join(root, 'dist/packed/harness/backends/virtual-time/in-engine/relay.js'),
+  )
   return { ...image, relay }
 }
 

@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { createServer } from 'node:net'
 import { awaitEnd, forkHelper, killOwnTree, killTree } from '../../../base/platform.ts'
-import { whyNoVirtualTime, whyNoSupervisedServers } from '../environment.ts'
+import { whyNoSupervisedServers, whyNoVirtualTime } from '../environment.ts'
 import { SERVICES_SOCKET } from './controller.ts'
 import {
   type ControllerMethods,

@@ -111,7 +111,7 @@ const ensureBundle = async (
 const importedWorkloads: Plugin = {
   name: 'workloads',
   load: {
-    filter: { id: /\/harness\/library\/workloads\/index\.[jt]s$/ },
+    filter: { id: /\/harness\/library\/load-workload\.[jt]s$/ },
     handler: () => {
       const names = listPlugInNames('workloads')
       const paths = names.map((name) => JSON.stringify(findPlugInFile('workloads', name)))

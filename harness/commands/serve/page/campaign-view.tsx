@@ -11,7 +11,8 @@ export const CampaignsView = () => (
       <>
         {campaigns.length === 0 ? (
           <p>
-            No campaign has run here. Start one: <code>npx schism campaign raft --bug RA3</code>
+            No campaign has run here. Start one:{' '}
+            <code>npx schism hunt raft --all --option bug=RA3</code>
           </p>
         ) : null}
         {problems.length === 0 ? null : <LineList class="missing" texts={problems} />}

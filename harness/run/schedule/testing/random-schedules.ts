@@ -53,7 +53,12 @@ export interface Outcome {
 }
 
 /** Faults that change files permanently. */
-const damaging = ['damage:bitflip', 'damage:copy-chunk', 'damage:truncate', 'damage:snapshot-restore']
+const damaging = [
+  'damage:bitflip',
+  'damage:copy-chunk',
+  'damage:truncate',
+  'damage:snapshot-restore',
+]
 
 /** Limits for accepting writes again and for the whole cluster to become ready; ms. */
 const WRITES_MS = 10_000

@@ -1,8 +1,8 @@
 /** Shows what a generator does, without a system. */
-import type { Call, HistoryEvent } from '../../../checkers/core/history/history.ts'
-import type { Generator } from '../../plugin/generator.ts'
-import { limit } from '../../run/generators/limits.ts'
-import { simulate } from '../../run/simulate-calls.ts'
+import type { Call, HistoryEvent } from '../../checkers/core/history/history.ts'
+import type { Generator } from '../plugin/generator.ts'
+import { limit } from '../run/generators/limits.ts'
+import { simulate } from '../run/simulate-calls.ts'
 
 export interface DryRunOptions<C extends Call = Call> {
   /** The number of client threads; default 3. */
@@ -21,7 +21,7 @@ const CALL_MS = 10
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { dryRun, repeat } from 'schism/generators'
+ * import { dryRun, repeat } from 'schism'
  *
  * const calls = await dryRun(repeat({ f: 'read', value: null }), { threads: 2, maxCalls: 3 })
  * assert.deepEqual(calls.map(({ time }) => time / 1e6), [0, 0, 10])

@@ -1,11 +1,10 @@
-/** `schism/workloads`: the built-in workloads, as parts of a user's own. */
-import { listPlugInNames, loadPlugIn } from '../../base/catalog.ts'
-import { UsageError } from '../../base/errors.ts'
-import { formatDidYouMean } from '../../base/suggestion.ts'
-import type { WorkloadName } from '../../plugin/names.ts'
-import type { Workload } from '../../plugin/workload.ts'
+/** The built-in workloads, as parts of a user's own. */
+import { listPlugInNames, loadPlugIn } from '../base/catalog.ts'
+import { UsageError } from '../base/errors.ts'
+import { formatDidYouMean } from '../base/suggestion.ts'
+import type { WorkloadName } from '../plugin/names.ts'
+import type { Workload } from '../plugin/workload.ts'
 
-export type { Plan, PlanContext, Workload } from '../../plugin/workload.ts'
 export type { WorkloadName }
 
 /**
@@ -15,8 +14,7 @@ export type { WorkloadName }
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { limit } from 'schism/generators'
- * import { loadWorkload, type Workload } from 'schism/workloads'
+ * import { limit, loadWorkload, type Workload } from 'schism'
  *
  * const set = await loadWorkload('set')
  * const shortSet: Workload = {

@@ -1,12 +1,12 @@
 /** Gives a user's workload the checkers that `schism check` and `schism/check` would use. */
-import type { Checker } from '../../../checkers/core/checker.ts'
-import type { ModelCall } from '../../judge/own-model.ts'
+import type { Checker } from '../../checkers/core/checker.ts'
+import type { ModelCall } from '../judge/own-model.ts'
 import {
   CHECKER_OPTION_NAMES,
   type CheckOptions,
   chooseCheckersByOptions,
   refuseUnknownOptions,
-} from '../check/prepare.ts'
+} from './check/prepare.ts'
 
 /**
  * Loads checkers for the `checkers` of a workload's plan. The options are those of `assertValid`: a model of your own, or
@@ -16,7 +16,7 @@ import {
  * @example
  * ```ts
  * import assert from 'node:assert/strict'
- * import { History, loadCheckers, unlimited } from 'schism/checkers'
+ * import { History, loadCheckers, unlimited } from 'schism'
  *
  * const history = History.from([
  *   { process: 0, type: 'invoke', f: 'read', value: null },
