@@ -11,6 +11,7 @@ import type { Link } from '../plugin/capabilities/traffic.ts'
 import type { Cluster } from '../plugin/cluster.ts'
 import type { ClusterNode } from '../plugin/members.ts'
 import type { OptionValues } from '../plugin/options.ts'
+import type { PrintProgress } from '../plugin/packages.ts'
 import type { System } from '../plugin/system.ts'
 
 /** Usual deadline for the cluster to become ready, at its start and after the last heal; ms. */
@@ -32,7 +33,7 @@ export interface ClusterRequest {
   /** Whether to read the assertions that real processes report through an Antithesis SDK. */
   readonly hasAssertions?: boolean
   /** Shows a progress message to the user. */
-  readonly progress: (line: string) => void
+  readonly progress: PrintProgress
   /** Aborts the start. Everything created so far is removed before `up` rejects. */
   readonly signal: AbortSignal
 }

@@ -113,7 +113,7 @@ export const installNpmPackages = async (
   const lockFile = join(locks, `${name}.json`)
   // Only packages that a user's own system names have no lock file.
   const isLocked = existsSync(lockFile)
-  progress?.(`installing ${subject} from npm${isLocked ? '' : ` ${NOT_PINNED}`}`)
+  progress?.(`installing ${subject} from npm${isLocked ? '' : ` ${NOT_PINNED}`}`, 'build')
   await mkdir(dirname(folder), { recursive: true })
   const draft = await mkdtemp(`${folder}-draft-`)
   try {

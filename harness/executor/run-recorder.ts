@@ -30,7 +30,7 @@ export class RunRecorder {
     return {
       start: () => progress.start(),
       stop: () => progress.stop(),
-      printLine: (line) => progress.printLine(line),
+      printLine: (line, topic) => progress.printLine(line, topic),
       handleEvent: (event) => {
         if (event.process === 'nemesis') this.noteObservation(event)
         else if (this.isInMainPhase) this.noteCall(event.process, event)

@@ -115,8 +115,8 @@ const imageLines = new Set<string>()
 /** Without an observer, only the building of an image shows progress, because it can take minutes. */
 const imageProgress: RunProgress = {
   ...progress,
-  printLine: (line) => {
-    if (!line.startsWith('image ') || imageLines.has(line)) return
+  printLine: (line, topic) => {
+    if (topic !== 'build' || imageLines.has(line)) return
     imageLines.add(line)
     void send({ line })
   },

@@ -9,7 +9,7 @@ export interface NpmPackages {
 
 export interface InstallOptions {
   /** Gets one line if something must be installed. */
-  readonly progress?: (line: string) => void
+  readonly progress?: PrintProgress
   readonly signal?: AbortSignal
 }
 
@@ -19,3 +19,6 @@ export interface Driver<T = unknown> {
   /** Returns the module, and installs it first if it is missing. @throws EnvironmentError if npm fails */
   load(options?: InstallOptions): Promise<T>
 }
+
+/** Shows a line to the user. A search hides the lines of its runs, except those about a `build`, which can take minutes. */
+export type PrintProgress = (line: string, topic?: 'build') => void

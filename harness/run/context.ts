@@ -1,9 +1,11 @@
 /** The context that the phases of a run receive. */
+
 import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { RunRecord } from '../../results/run.ts'
 import type { Environment } from '../backends/cluster.ts'
 import type { Catalog } from '../base/catalog.ts'
 import type { EventLog } from '../base/recorder.ts'
+import type { PrintProgress } from '../plugin/packages.ts'
 
 export interface RunContext {
   readonly run: RunRecord
@@ -15,7 +17,7 @@ export interface RunContext {
   /** Called with every event. */
   readonly onEvent: (event: HistoryEvent) => void
   /** Shows a line to the user. */
-  readonly printLine: (line: string) => void
+  readonly printLine: PrintProgress
   /** Aborts when the user or an uncaught error interrupts the run. */
   readonly signal: AbortSignal
   /** Resolves if the aborted run does not stop. Faults are then healed without waiting for it. */

@@ -7,11 +7,14 @@ import type { HistoryEvent } from '../../checkers/core/history/history.ts'
 import type { FaultRecord, Observation } from '../../checkers/shared/fault-events.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { writeUnguarded } from '../base/output-guard.ts'
+import type { PrintProgress } from '../plugin/packages.ts'
 
 const STATUS_MS = { terminal: 250, plain: 10_000 }
 
 /** The interface through which a run reports its progress. */
-export type RunProgress = Pick<Progress, 'printLine' | 'start' | 'stop' | 'handleEvent'>
+export type RunProgress = Pick<Progress, 'start' | 'stop' | 'handleEvent'> & {
+  readonly printLine: PrintProgress
+}
 
 export class Progress {
   private readonly terminal = process.stderr.isTTY === true

@@ -25,13 +25,16 @@ export const readStoredHistory = ({ folder, missing }: LoadedRun) => {
 }
 
 /** Salvages the events before the first malformed line. */
-const salvagePrefix = (path: string, { message }: FormatError, missing: readonly string[]) => {
-  const [, line] = /^:(\d+): /.exec(message.slice(path.length)) ?? []
+const salvagePrefix = (
+  path: string,
+  { message, line }: FormatError,
+  missing: readonly string[],
+) => {
   if (line === undefined || statSync(path).size > MAX_SALVAGE_BYTES)
     return withoutHistory(missing, message)
   const lines = readRegularFile(path)
     .toString()
-    .split('\n', Number(line) - 1)
+    .split('\n', line - 1)
   try {
     const { history } = readHistoryFrom(lines.join('\n'), path)
     const why = `${message}; what stands before it is shown`

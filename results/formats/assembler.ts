@@ -152,7 +152,10 @@ export class HistoryAssembler implements EventSink {
   private sorted(kept: readonly HeldEvent[]): readonly HeldEvent[] {
     for (const { event, line } of kept)
       if (event.time === undefined)
-        throw new FormatError(`${this.name}:${line}: no field "time": expected one to sort by`)
+        throw new FormatError(
+          `${this.name}:${line}: no field "time": expected one to sort by`,
+          line,
+        )
     const byTime = kept.toSorted((a, b) => a.event.time! - b.event.time!)
     const last = new Map<unknown, { readonly time: number; readonly turn: number }>()
     const turns = new Map<HeldEvent, number>()
@@ -206,7 +209,7 @@ export class HistoryAssembler implements EventSink {
     const why = this.hasProcessIds
       ? 'as other events have'
       : `for it may complete any of several operations ${event.f}`
-    throw new FormatError(`${this.name}:${line}: no field "process": expected one, ${why}`)
+    throw new FormatError(`${this.name}:${line}: no field "process": expected one, ${why}`, line)
   }
 
   private inspectValue({ f, type, key, value }: RawEvent): void {

@@ -5,7 +5,11 @@ export class FormatError extends Error {
   override readonly name = 'FormatError'
 
   /** A message may quote the input. Its line breaks are escaped, so that the error stays on one line. */
-  constructor(message: string) {
+  constructor(
+    message: string,
+    /** The line of the input, from 1, if the error has one. */
+    readonly line?: number,
+  ) {
     super(message.replaceAll('\n', '\\n'))
   }
 }

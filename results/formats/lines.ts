@@ -63,7 +63,7 @@ const parse = (
     return event(source.text(source.at, end))
   } catch (error) {
     if (error instanceof FormatError)
-      throw new FormatError(`${source.name}:${source.line}: ${error.message}`)
+      throw new FormatError(`${source.name}:${source.line}: ${error.message}`, source.line)
     throw error
   }
 }

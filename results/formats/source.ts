@@ -94,7 +94,10 @@ export class ByteSource {
   /** Builds an error with the line and column of an offset. The offset must not have been consumed yet. */
   error(offset: number, message: string): FormatError {
     this.advance(offset)
-    return new FormatError(`${this.name}:${this.line}:${offset - this.lineStart + 1}: ${message}`)
+    return new FormatError(
+      `${this.name}:${this.line}:${offset - this.lineStart + 1}: ${message}`,
+      this.line,
+    )
   }
 
   private grow(): void {

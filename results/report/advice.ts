@@ -10,7 +10,11 @@ const adviseOnMistakes = ({ run, verdict, lastingErrors }: ReportInput): readonl
   // The set-up and the clients of a built-in system are schism's own.
   if (run?.userSystem === undefined || !['unknown', 'error'].includes(verdict.outcome)) return []
   const messages = verdict.reasons.map(({ message }) => message)
-  const errors = [...lastingErrors, ...messages.filter((text) => text.includes('never succeeded'))]
+  // These reasons quote the error of an operation that has never succeeded.
+  const quoting = verdict.reasons.filter(({ code }) =>
+    ['broken-client', 'too-few-operations', 'vacuous'].includes(code),
+  )
+  const errors = [...lastingErrors, ...quoting.map(({ message }) => message)]
   const causes = [
     ...messages.map((message) => findCause(RUN_CAUSES, message)),
     ...errors.map((error) => findCause(OPERATION_CAUSES, error)),

@@ -194,9 +194,8 @@ const proofLines = (found: Proof): readonly string[] => {
   const some =
     total > operations.length ? `${operations.length} of the ${formatCount(total)}` : 'the'
   const by = `${printableLine(anomaly.type, 60)}, found by ${printableLine(anomaly.checker, 60)}`
-  // The table shows the index if no time identifies an operation, or if a step-by-step proof refers to it.
-  const hasNumbers =
-    !hasRealTime || !operations[0]?.isTimed || anomaly.summary.includes('T1 is operation')
+  // The table shows the index if no time identifies an operation, or if the steps of a cycle may refer to it.
+  const hasNumbers = !hasRealTime || !operations[0]?.isTimed || anomaly.edges !== undefined
   const row = (number: string, cells: readonly string[]): readonly string[] => [
     ...(hasNumbers ? [number] : []),
     ...(hasRealTime ? cells : cells.slice(1, -1)),

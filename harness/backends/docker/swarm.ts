@@ -71,7 +71,7 @@ export const copyImages = async (
 ): Promise<void> => {
   for (const { name, id } of new Set(images)) {
     if ((await findImageId(engine, name)) === id) continue
-    progress(`image ${name}: copying it to ${address}`)
+    progress(`image ${name}: copying it to ${address}`, 'build')
     await callEngine(`copy ${name} to ${address}`, async () => {
       const answer = await engine.loadImage(await own.getImage(name).get())
       await new Promise((resolve, reject) =>

@@ -2,6 +2,7 @@
  * Makes the Debian base image, once on each machine: pulls it, or, if no registry answers, installs Debian packages
  * with debootstrap from the mirror that this machine's apt uses.
  */
+
 import { chmod, mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { execa } from 'execa'
@@ -9,6 +10,7 @@ import { EnvironmentError, messageOf } from '../../../base/errors.ts'
 import { NOT_PINNED } from '../../../base/npm.ts'
 import { withTempFolder } from '../../../base/temp-folder.ts'
 import type { DebianRelease } from '../../../plugin/container.ts'
+import type { PrintProgress } from '../../../plugin/packages.ts'
 import {
   debianKeyringPath,
   extractDownloadSettings,
@@ -28,7 +30,7 @@ import { awaitProgressStream, pullImage } from './pull.ts'
 export const ensureBaseImage = async (
   engine: Engine,
   release: DebianRelease,
-  progress: (line: string) => void,
+  progress: PrintProgress,
   signal: AbortSignal,
 ): Promise<string> => {
   const name = baseImageName(release)
@@ -39,14 +41,20 @@ export const ensureBaseImage = async (
   }
   const [repo, tag] = name.split(':') as [string, string]
   const published = findDebianImage(release)
-  progress(`base image: pulling ${published}${published.includes('@') ? '' : ` ${NOT_PINNED}`}`)
+  progress(
+    `base image: pulling ${published}${published.includes('@') ? '' : ` ${NOT_PINNED}`}`,
+    'build',
+  )
   const failure = await pullImage(engine, published, signal).then(() => undefined, messageOf)
   signal.throwIfAborted()
   if (failure === undefined)
     await callEngine(`tag ${published}`, () => engine.getImage(published).tag({ repo, tag }))
   else {
     const sources = await findSources(release, failure)
-    progress('base image: no registry provides it, making it from Debian packages (about 45 s)')
+    progress(
+      'base image: no registry provides it, making it from Debian packages (about 45 s)',
+      'build',
+    )
     await bootstrap(engine, { release, sources }, { repo, tag }, signal)
   }
   const id = await findImageId(engine, name)

@@ -3,6 +3,7 @@
 import { printableLine } from '../../../../results/report/text.ts'
 import { EnvironmentError, messageOf } from '../../../base/errors.ts'
 import { sanitizeText } from '../../../base/foreign-text.ts'
+import type { PrintProgress } from '../../../plugin/packages.ts'
 import { findImageId } from './base-image.ts'
 import { findBuildError } from './build-log.ts'
 import type { Engine } from './engine.ts'
@@ -27,7 +28,7 @@ export interface BuildOptions {
   readonly buildKit?: true
   /** The session through which BuildKit requests secrets. */
   readonly session?: string | undefined
-  readonly progress?: ((line: string) => void) | undefined
+  readonly progress?: PrintProgress | undefined
   readonly signal: AbortSignal
 }
 
@@ -62,6 +63,7 @@ export const buildImage = async (
     const parts = [step || 'sending its files', printed].filter(Boolean)
     options.progress?.(
       `image ${name}: ${parts.map((part) => printableLine(sanitizeText(part!), 70)).join(': ')}`,
+      'build',
     )
   }
   const timer = setInterval(printStep, PROGRESS_MS)

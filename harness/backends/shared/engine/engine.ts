@@ -162,8 +162,11 @@ export async function callEngine<T>(
   } catch (error) {
     if (error instanceof EnvironmentError || error instanceof UsageError) throw error
     if (tolerate.includes(readStatus(error))) return undefined
-    throw new EnvironmentError(
-      whyUnreachable(error) ?? `cannot ${what}: ${describeEngineError(error)}`,
-    )
+    const unreachable = whyUnreachable(error)
+    if (unreachable !== undefined) throw new EnvironmentError(unreachable)
+    throw new EngineRefusal(`cannot ${what}: ${describeEngineError(error)}`)
   }
 }
+
+/** The engine has answered a call with an error. */
+export class EngineRefusal extends EnvironmentError {}

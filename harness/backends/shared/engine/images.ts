@@ -103,7 +103,7 @@ const ensurePulled = async (
 ): Promise<PreparedImage> => {
   const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }
-  progress(`image ${name}: pulling`)
+  progress(`image ${name}: pulling`, 'build')
   await pullImage(engine, name, signal)
   const id = await findImageId(engine, name)
   if (id === undefined) throw new EnvironmentError(`image ${name} was pulled but is not there`)
@@ -134,7 +134,7 @@ const installPackages = (
   options: Pick<BuildOptions, 'name' | 'labels'>,
   { progress, signal }: BuildRequest,
 ): Promise<PreparedImage> => {
-  progress(`image ${options.name}: building with ${image.packages.join(', ')}`)
+  progress(`image ${options.name}: building with ${image.packages.join(', ')}`, 'build')
   const context = packEntries([{ header: { name: 'Dockerfile' }, text: renderDockerfile(image) }])
   return buildImage(engine, context, { ...options, args: {}, progress, signal })
 }
@@ -163,8 +163,8 @@ const ensureSaved = async (
   await ensureBaseImage(engine, 'sid', progress, signal)
   const built = await installPackages(engine, image, { name, labels: {} }, request)
   await saveImage(engine, name).then(
-    (file) => progress(`image ${name}: saved to ${file}`),
-    (error) => progress(`image ${name}: could not be saved: ${messageOf(error)}`),
+    (file) => progress(`image ${name}: saved to ${file}`, 'build'),
+    (error) => progress(`image ${name}: could not be saved: ${messageOf(error)}`, 'build'),
   )
   return built
 }
@@ -191,6 +191,7 @@ const ensureDownloaded = async (
   if (known !== undefined) return { name, id: known }
   progress(
     `image ${name}: building with ${download.source}${download.isPinned ? '' : ` ${NOT_PINNED}`}`,
+    'build',
   )
   return download.build(engine, { name, labels: { [labelKeys.base]: baseId }, progress, signal })
 }
@@ -209,7 +210,7 @@ const ensureWithModules = async (
   const known = await findImageId(engine, name)
   if (known !== undefined) return { name, id: known }
   const folder = await installNpmPackages(modules, request)
-  progress(`image ${name}: building with ${listPinnedPackages(modules).join(', ')}`)
+  progress(`image ${name}: building with ${listPinnedPackages(modules).join(', ')}`, 'build')
   const context = packContext(folder, { dockerfile: 'Dockerfile', files: { Dockerfile } })
   return buildImage(engine, context, { name, labels: {}, args: {}, progress, signal })
 }
@@ -256,6 +257,6 @@ const buildFromFolder = (
     JSON.stringify([dockerfile, text, args, target]),
     folder,
   )
-  progress(`image ${name}: building from ${folder}`)
+  progress(`image ${name}: building from ${folder}`, 'build')
   return buildFolder(engine, build, { name, progress, signal })
 }

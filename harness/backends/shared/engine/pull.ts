@@ -1,7 +1,7 @@
 /** Pulls images. It uses an idle timeout, so a slow registry succeeds and an unreachable one fails quickly. */
 import { EnvironmentError } from '../../../base/errors.ts'
 import { findCredentials, parseRegistry } from './credentials.ts'
-import { callEngine, type Engine } from './engine.ts'
+import { callEngine, type Engine, EngineRefusal } from './engine.ts'
 
 const IDLE_TIMEOUT_MS = 10_000
 
@@ -36,9 +36,10 @@ export const pullImage = async (
   try {
     await callEngine(`pull ${reference}`, () => Promise.race([pulled, aborted]))
   } catch (error) {
-    // An unreachable engine has its own message, and the advice for a failed pull does not apply to it.
-    const isRefused = error instanceof EnvironmentError && error.message.startsWith('cannot pull ')
-    throw isRefused ? new EnvironmentError(error.message, 'pull-failed') : error
+    // The advice for a failed pull does not apply to an unreachable engine.
+    throw error instanceof EngineRefusal
+      ? new EnvironmentError(error.message, 'pull-failed')
+      : error
   } finally {
     clearTimeout(timer)
   }

@@ -67,7 +67,7 @@ const ensureCopy = async (inspected: InspectedImage, waiting: WaitOptions): Prom
   const name = `files-${computeDigest(JSON.stringify(layers))}`
   pinCacheEntry(name)
   const entry = await ensureCacheEntry(name, waiting, async (into, signal) => {
-    waiting.progress(`image ${image.name}: copying its files`)
+    waiting.progress(`image ${image.name}: copying its files`, 'build')
     chmodSync(into, 0o700)
     const save = (tar: NodeJS.ReadableStream) =>
       unpack(tar, join(realpathSync.native(into), 'root'), signal)
