@@ -15,14 +15,16 @@ export interface BackendTraits {
   readonly isInMemory?: true
   /** Whether a replay can stop at an instant, branch from it, and trace system calls. */
   readonly isInspectable?: true
+  /** Whether a history repeats exactly only on the same kind of machine, and real time may give another verdict. */
+  readonly dependsOnMachine?: true
+  /** Whether a run can record each request and each sync, so that a search can put faults there. */
+  readonly recordsEvents?: true
   /** Whether schism carries the traffic between real processes, and so can infer their leader. */
   readonly carriesTraffic?: true
   /** Whether it can run servers from their container images. */
   readonly runsImages?: true
   /** Whether the nodes are containers. A fault then takes a moment to act, and the nodes can outlive the run. */
   readonly hasContainers?: true
-  /** Whether every run executes a user's program on the host. */
-  readonly runsOnlyPrograms?: true
   /** Whether somebody else has started the nodes. All runs then share them, and must take turns. */
   readonly isExternal?: true
 }
@@ -34,13 +36,14 @@ export const backendTraits: Readonly<Record<BackendName, BackendTraits>> = {
     label: 'processes on virtual time',
     isDeterministic: true,
     isInspectable: true,
+    dependsOnMachine: true,
+    recordsEvents: true,
     carriesTraffic: true,
     runsImages: true,
   },
   programs: {
     label: 'programs',
     isDeterministic: false,
-    runsOnlyPrograms: true,
     carriesTraffic: true,
   },
   hosts: { label: 'tests of hosts', isDeterministic: false, isExternal: true },
@@ -52,5 +55,4 @@ export const testsProgram = (run: {
   readonly userSystem?: string | object | undefined
 }): boolean =>
   // A run.json that was written by hand may name only the backend.
-  (run.backend && backendTraits[run.backend].runsOnlyPrograms) ||
-  (typeof run.userSystem === 'object' && 'program' in run.userSystem)
+  run.backend === 'programs' || (typeof run.userSystem === 'object' && 'program' in run.userSystem)

@@ -146,6 +146,8 @@ export interface Backend extends BackendTraits {
     readonly shrinkMs: number
     readonly timeLimitS: number
   }
+  /** How many seeds are worth trying before a violation counts as gone: for a finding in CI, and before minimizing. */
+  readonly seeds: { readonly finding: number; readonly shrink: number }
   /** Defaults that differ from those in `results/run-parameters.ts`. */
   defaults?(target: Target): Partial<RunParameters>
   /** The abilities that faults can use on this target, if the host allows them too. */

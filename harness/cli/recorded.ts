@@ -72,7 +72,7 @@ export const openRecordedRun = async (
   const backend = backends[run.backend]
   const other =
     !isChosen &&
-    backend.isInspectable &&
+    backend.dependsOnMachine &&
     findAlternative(toRunRequirements(run, target), backend.name)
   const obstacle = other && (await findObstacle(backend, { hasServers: !target.program, target }))
   if (other && obstacle) {

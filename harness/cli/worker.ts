@@ -110,7 +110,7 @@ async function work(
 const takeable = backendNames.filter((name) => !backends[name].isExternal)
 
 const parseBackends = (words: readonly string[], allowsCode: boolean): readonly BackendName[] => {
-  const isAllowed = (name: BackendName) => allowsCode || !backends[name].runsOnlyPrograms
+  const isAllowed = (name: BackendName) => allowsCode || backends[name].kinds.includes('source')
   if (words.length === 0) return takeable.filter(isAllowed)
   return words.map((word) => {
     const name = takeable.find((one) => one === word)

@@ -94,7 +94,7 @@ const reviewExactReplays = (
     return result
   }
   return {
-    ...(maySearch && backends[run.backend].isInspectable && { followUp }),
+    ...(maySearch && backends[run.backend].dependsOnMachine && { followUp }),
     review: (results) => searched ?? compareHistories(recorded, results),
   }
 }
@@ -126,7 +126,7 @@ const compareHistories = (recorded: RecordedRun, results: readonly RunResult[]):
     differences.length > 0 &&
     ended.every(({ verdict }) => verdict.outcome === 'valid')
   const { run } = ended[0] ?? {}
-  const isElsewhere = differences.length > 0 && run && backends[run.backend].isInspectable
+  const isElsewhere = differences.length > 0 && run && backends[run.backend].dependsOnMachine
   const elsewhere = isElsewhere
     ? compareMachines(recorded.machine ?? {}, run.environment)
     : undefined

@@ -106,9 +106,6 @@ const readViolation = async (
   return findViolation({ ...judged, folder, run, executed, tookMs: 0 }, anomaly)
 }
 
-/** How many seeds to try before the violation counts as not reproduced. */
-const ATTEMPTS = { inMemory: 48, otherwise: 5 }
-
 type SearchOptions = ConstructorParameters<typeof ExecutorCandidateRunner>[1] & {
   readonly anomaly: string
   /** No run starts after this time, ms. */
@@ -123,7 +120,7 @@ const searchViolation = async (
 ) => {
   const { anomaly, end } = options
   const candidates = new ExecutorCandidateRunner(anomaly, options)
-  const attempts = backends[run.backend].isInMemory ? ATTEMPTS.inMemory : ATTEMPTS.otherwise
+  const attempts = backends[run.backend].seeds.shrink
   let first: Violation | undefined
   await candidates.execute(
     withNextSeeds(run, attempts),

@@ -121,6 +121,8 @@ export interface System<O extends Options = Options> {
   readonly spareDisks?: number
   /** Random faults are as in Maelstrom: they leave the links of clients alone, and partitions are long. */
   readonly hasMaelstromFaults?: true
+  /** The clients run the commands of a test template of Antithesis. Helpers then report assertions too, and one reports the start. */
+  readonly runsTestTemplate?: true
   /** The node's program. Enables the simulated cluster; containers run the same program. */
   program?(node: Peer, peers: readonly Peer[], options: OptionValues<O>): StartProgram
   /** The drivers that the clients load. A run installs them before the cluster starts. */

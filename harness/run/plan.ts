@@ -63,8 +63,8 @@ const DAY_MS = 86_400_000
  */
 const chooseStartDate = (request: RunRequest): Pick<RunRequest, 'startDate'> => {
   const { backend = 'docker', userSystem } = request
-  const { isDeterministic, isInMemory } = backendTraits[backend]
-  if (!isDeterministic || isInMemory || userSystem === undefined || testsProgram(request)) return {}
+  if (!backendTraits[backend].dependsOnMachine || userSystem === undefined || testsProgram(request))
+    return {}
   const tomorrow = new Date(wallTime().getTime() + DAY_MS).toISOString().slice(0, 10)
   return { startDate: process.env.SCHISM_START_DATE || tomorrow }
 }

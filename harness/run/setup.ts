@@ -4,7 +4,6 @@ import type { RunRecord } from '../../results/run.ts'
 import type { ClusterRequest } from '../backends/cluster.ts'
 import { listServingNodes, type RunningCluster } from '../backends/cluster.ts'
 import { listRequiredAbilities } from '../backends/needs.ts'
-import { hasTemplate } from '../backends/shared/assertions/sdk-records.ts'
 import { EnvironmentError, messageOf, UsageError } from '../base/errors.ts'
 import { readDeclaredOptions } from '../base/options.ts'
 import { random } from '../base/random.ts'
@@ -57,7 +56,7 @@ export const setUpSystem = async (
   const contexts = listServingNodes(cluster).map((node) => ({ ...shared, node }))
   const request = { contexts, dataType, seed: random(run.seed).fork('setup').seed }
   try {
-    if (hasTemplate(system)) await awaitSetupRecord(cluster, signal)
+    if (system.runsTestTemplate) await awaitSetupRecord(cluster, signal)
     return await (cluster.setUp ?? system.setUp)(request, signal)
   } catch (error) {
     signal.throwIfAborted()

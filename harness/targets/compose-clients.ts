@@ -44,7 +44,15 @@ interface AskedClients extends ClientChoice {
 
 export type SystemClientFields = Pick<
   System,
-  'options' | 'drivers' | 'clients' | 'claims' | 'primaries' | 'ready' | 'wallTime' | 'setUp'
+  | 'options'
+  | 'drivers'
+  | 'clients'
+  | 'claims'
+  | 'primaries'
+  | 'ready'
+  | 'wallTime'
+  | 'setUp'
+  | 'runsTestTemplate'
 >
 
 export default function describeClients(asked: AskedClients, catalog: Catalog): SystemClientFields {
@@ -55,6 +63,7 @@ export default function describeClients(asked: AskedClients, catalog: Catalog): 
   return {
     ...described,
     drivers,
+    ...(chosen.protocol.runs === 'commands' && { runsTestTemplate: true }),
     ...(primaries && asked.canLead && { primaries }),
     ready: async (cluster, signal) => {
       if (asked.probes) await runProbes(asked.probes, cluster, signal)

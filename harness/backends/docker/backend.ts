@@ -40,6 +40,7 @@ export const dockerBackend: Backend = {
   cost: { overheadMs: 20_000, speed: 1 },
   deadline: { overheadMs: 30 * MINUTE_MS, speed: 1 / 2 },
   hunt: { budgetMs: 10 * MINUTE_MS, shrinkMs: 5 * MINUTE_MS, timeLimitS: 20 },
+  seeds: { finding: 1, shrink: 5 },
   listAbilities: () => ABILITIES,
   refuse: (demand) =>
     demand.target.source

@@ -6,7 +6,7 @@ import type { Processes } from '../../plugin/capabilities/processes.ts'
 import type { Cluster } from '../../plugin/cluster.ts'
 import type { ClusterNode } from '../../plugin/members.ts'
 import { type ClusterRequest, findNode, type RunningCluster } from '../cluster.ts'
-import { findSdkFile, hasTemplate } from '../shared/assertions/sdk-records.ts'
+import { findSdkFile } from '../shared/assertions/sdk-records.ts'
 import type { Engine } from '../shared/engine/engine.ts'
 import type { RunImages } from '../shared/engine/images.ts'
 import { clusterMembership, restrictToMembers } from '../shared/membership.ts'
@@ -86,8 +86,8 @@ const describeStart = ({ request: { systemName, progress }, nodes, hosts }: Clus
 })
 
 const createAssertions = ({ request: { system, hasAssertions }, nodes, helpers }: ClusterParts) => {
-  const all = hasTemplate(system) ? [...nodes, ...helpers] : nodes
-  return hasAssertions || hasTemplate(system)
+  const all = system.runsTestTemplate ? [...nodes, ...helpers] : nodes
+  return hasAssertions || system.runsTestTemplate
     ? new ContainerAssertions(all, findSdkFile(system))
     : undefined
 }

@@ -29,6 +29,7 @@ export const simBackend: Backend = {
   cost: { overheadMs: 500, speed: 20 },
   deadline: { overheadMs: 2 * MINUTE_MS, speed: 1 / 2 },
   hunt: { budgetMs: MINUTE_MS, shrinkMs: MINUTE_MS, timeLimitS: 10 },
+  seeds: { finding: 48, shrink: 48 },
   listAbilities: () => ABILITIES,
   refuse: (demand) => {
     const { source, system, spec } = demand.target

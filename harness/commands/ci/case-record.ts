@@ -41,7 +41,7 @@ export const concludeCase = (one: Case, result: RunResult): CombinedConclusion =
 
 /** Says how the machine of a replay on virtual time differs from that of its finding; undefined if it does not. */
 export const compareWithFinding = ({ finding }: Case, { run }: RunResult): string | undefined =>
-  run && backendTraits[run.backend].isInspectable
+  run && backendTraits[run.backend].dependsOnMachine
     ? describeOtherMachine(finding?.exactOn ?? {}, run.environment)
     : undefined
 

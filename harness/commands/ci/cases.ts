@@ -142,8 +142,9 @@ const findOwnBackend = async (
   if (configured.length > 0 && configured.every(({ run }) => run.backend !== backend))
     return configured[0]!.run.backend
   const own = backends[backend]
-  const isSpecial = own.isInspectable || own.runsOnlyPrograms
-  return isSpecial && !(await findObstacle(own, { hasServers: false })) ? backend : undefined
+  // A backend that the configuration chooses may be unable to run a program, or to repeat the finding exactly.
+  const isNeeded = own.dependsOnMachine || own.kinds.includes('program')
+  return isNeeded && !(await findObstacle(own, { hasServers: false })) ? backend : undefined
 }
 
 /** Creates the case that replays a finding. A user-defined system is looked up by name in the configuration. */

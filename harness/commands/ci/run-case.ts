@@ -15,9 +15,6 @@ import {
 import type { Case } from './case.ts'
 import { compareWithFinding, concludeCase } from './case-record.ts'
 
-/** Number of seeds to try for a finding, including its own. */
-const SEEDS = { inMemory: 48, deterministic: 8 }
-
 export const runCase = async (
   one: Case,
   executor: Pick<Executor, 'run' | 'backlog'>,
@@ -41,8 +38,6 @@ export const runCase = async (
 
 /** On a deterministic backend, any change to the code moves the schedule of a seed. In real time, one run must do. */
 const countSeeds = (one: Case, own: RunResult): number => {
-  const { isInMemory, isDeterministic } = backends[one.run.backend]
-  if (isInMemory) return SEEDS.inMemory
-  if (!isDeterministic) return 1
-  return compareWithFinding(one, own) === undefined ? SEEDS.deterministic : SEEDS_ON_OTHER_MACHINE
+  const { finding } = backends[one.run.backend].seeds
+  return compareWithFinding(one, own) === undefined ? finding : SEEDS_ON_OTHER_MACHINE
 }

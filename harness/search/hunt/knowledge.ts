@@ -66,7 +66,7 @@ export class LearnedSystemFacts {
     return (
       this.files === undefined &&
       testsProgram(this.given) &&
-      backends[this.given.backend].isInspectable === true
+      backends[this.given.backend].recordsEvents === true
     )
   }
 

@@ -114,7 +114,7 @@ export const makeFinding = (
   return {
     version: 1,
     schism: version,
-    ...(backendTraits[run.backend].isInspectable && { exactOn: machine.parse(run.environment) }),
+    ...(backendTraits[run.backend].dependsOnMachine && { exactOn: machine.parse(run.environment) }),
     ...spec,
     violates: { ...violates, ...(others.length > 0 && { others }) },
     schedule,

@@ -76,7 +76,7 @@ export const minimize = async (
   options: MinimizeOptions,
 ): Promise<MinimizedFinding> => {
   const { executor, catalog, maxRuns, similarRuns, printLine, signal } = options
-  const { isInMemory, isDeterministic, isInspectable } = backends[found.run.backend]
+  const { isInMemory, isDeterministic, dependsOnMachine } = backends[found.run.backend]
   const candidates = new ExecutorCandidateRunner(found.anomaly.type, options)
   const clock = maxRuns === undefined ? monotonicMs : createRunClock(candidates)
   const [limitMs, begun, begunMs] = [maxRuns ?? options.limitMs, clock(), monotonicMs()]
@@ -120,7 +120,7 @@ export const minimize = async (
         signal,
       })
   const [checked, passingLog] = await Promise.all([
-    isInspectable ? checkReplayDeterminism(smallest, candidates, signal) : undefined,
+    dependsOnMachine ? checkReplayDeterminism(smallest, candidates, signal) : undefined,
     isDeterministic ? findPassingLog(smallest.run, candidates, signal) : undefined,
   ])
   const { replay: result = smallest.result, ...exactness } = checked ?? { message: '' }
@@ -130,7 +130,9 @@ export const minimize = async (
     { first, smallest: { ...smallest, result }, shrinkMs, passingLog },
     options,
   )
-  const confirmation = isInspectable ? await confirmFinding(smallest, executor, signal) : undefined
+  const confirmation = dependsOnMachine
+    ? await confirmFinding(smallest, executor, signal)
+    : undefined
   if (isLate && !isInMemory)
     printLine(`minimizing ran out of time; to continue: schism shrink ${finding.folder}`)
   return {

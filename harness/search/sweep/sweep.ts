@@ -30,7 +30,7 @@ const CONFIGURATION_RANK = 0.3
 
 /** Returns the faults that a hunt can search systematically; none if it has a schedule of its own, or another backend. */
 export const listSweptFaults = (hunt: Hunt, catalog: Catalog): ReadonlyMap<string, Fault> => {
-  if (!backends[hunt.backend].isInspectable || hasUserSchedule(hunt)) return new Map()
+  if (!backends[hunt.backend].recordsEvents || hasUserSchedule(hunt)) return new Map()
   const names = [...catalog.faults].flatMap(([name, { listPoints }]) => (listPoints ? [name] : []))
   return new Map(
     keepPossible(names, hunt, catalog).map((name) => [name, catalog.faults.get(name)!]),

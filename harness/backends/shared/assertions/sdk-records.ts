@@ -19,11 +19,8 @@ export const SDK_FILE = '/schism-assertions.jsonl'
 /** For a test template, this is also the file to which shell scripts append: `$ANTITHESIS_OUTPUT_DIR/sdk.jsonl`. */
 export const TEMPLATE_SDK_FILE = '/schism-antithesis/sdk.jsonl'
 
-/** Whether the system's clients are the commands of a test template. Its helpers then have the file, too. */
-export const hasTemplate = ({ clients }: System): boolean => 'antithesis' in clients
-
 export const findSdkFile = (system: System): string =>
-  hasTemplate(system) ? TEMPLATE_SDK_FILE : SDK_FILE
+  system.runsTestTemplate ? TEMPLATE_SDK_FILE : SDK_FILE
 
 /** An empty file that every user of a container may write. */
 export const EMPTY_SDK_FILE = { to: SDK_FILE, text: '', mode: 0o666, uid: 0, gid: 0 }

@@ -17,12 +17,7 @@ import {
   type RunningCluster,
 } from '../../cluster.ts'
 import { AssertionLog } from '../../shared/assertions/log.ts'
-import {
-  addSdkFile,
-  findSdkFile,
-  hasTemplate,
-  loadSdkFile,
-} from '../../shared/assertions/sdk-records.ts'
+import { addSdkFile, findSdkFile, loadSdkFile } from '../../shared/assertions/sdk-records.ts'
 import { awaitReady } from '../../shared/ready.ts'
 import { Supervision } from '../../shared/supervision.ts'
 import type { World } from '../environment.ts'
@@ -137,7 +132,7 @@ class ServerCluster {
   private async readAssertions(node: string, { root }: Jail): Promise<void> {
     const { system, hasAssertions } = this.request
     const { supervisor } = this.world
-    if (!hasAssertions && !hasTemplate(system)) return
+    if (!hasAssertions && !system.runsTestTemplate) return
     const file = root + findSdkFile(system)
     const load = () => loadSdkFile(supervisor.toHostPath(file), supervisor.toHostPath(root))
     await supervisor.readFiles(file, load, (loaded) => addSdkFile(this.assertions, node, loaded))
