@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { basename, delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { isFile } from '../../base/platform.ts'
-import { chooseVariables, type ProgramVariables } from './program-variables.ts'
+import { chooseProgramVariables, type ProgramVariables } from './variables.ts'
 
 const PROJECT_FOLDER = '/schism/project'
 const HOME_FOLDER = '/schism/home'
@@ -69,7 +69,7 @@ export const planProgramSandbox = (
   const folder = isInside(cwd, project) || hasRelativePath ? cwd : project
   const folders = [cwd, ...argv.map((word) => resolve(cwd, word)).filter(existsSync)]
   const fixed = ['PATH', ...Object.keys(FIXED_VARIABLES)]
-  const variables = chooseVariables({ program, folders, project }, shell, fixed)
+  const variables = chooseProgramVariables({ program, folders, project }, shell, fixed)
   const passed = variables.passed.map((name) => [name, shell[name]!])
   const path = reducePath(shell.PATH ?? '', argv)
   // A relative link out of the project, as from `npm install FOLDER`, would break if it moved with the project.

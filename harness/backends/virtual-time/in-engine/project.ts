@@ -14,6 +14,7 @@ import { listReferences, toForwardedName } from '../../../base/secret-references
 import type { ImageBuild } from '../../../plugin/container.ts'
 import type { Target } from '../../backend.ts'
 import { listPlaceholderSpecs } from '../../shared/placeholder-specs.ts'
+import { chooseVariables } from '../variables.ts'
 import { listCommandWords } from './commands.ts'
 import { FileSet, type IsSkipped, listAncestors, walkTree } from './files.ts'
 
@@ -178,14 +179,8 @@ export const collectProject = async (
   return { set, folders: [cwd, ...findAround(PROJECT_MARKS)], named, withheld }
 }
 
-/** Variables that describe this host, and would be wrong in the container. */
-const HOST_VARIABLES =
-  /^(_|PATH|Path|HOME|SHELL|SHLVL|USER|(OLD)?PWD|TMPDIR|TE?MP|CC|NODE_(OPTIONS|PATH|EXTRA_CA_CERTS)|PYTHONHOME|JAVA_HOME|VIRTUAL_ENV|SCHISM_QUEUE\w*|(XDG|LD|DYLD|DOCKER|SSH|GEM|npm)_\w+)$/
 /** Packages, pages and CI jobs name many variables that no run reads. */
 const UNREAD_FILES = /node_modules|\.md$|[\\/]\.(github|gitlab|circleci)/
-/** Variables that schism or a runtime reads, although the user's files need not mention them. */
-const ALWAYS_SENT =
-  /^((SCHISM|COMPOSE)_\w+|COLUMNS|NODE_ENV|PYTHONPATH|CLASSPATH|JAVA_TOOL_OPTIONS|RUBY(LIB|OPT)|GO(DEBUG|GC)|RUST_(LOG|BACKTRACE))$/
 
 /**
  * Picks the variables whose names occur in the project or in the run. The others may be secrets that the engine has no use for.
@@ -195,9 +190,7 @@ export const pickVariables = (
   run: Pick<RunSpec, 'variables'>,
   shell: NodeJS.ProcessEnv,
 ): Record<string, string> => {
-  const names = Object.keys(shell).filter(
-    (name) => /^\w+$/.test(name) && !HOST_VARIABLES.test(name),
-  )
+  const names = Object.keys(shell).filter((name) => /^\w+$/.test(name))
   const pattern = new RegExp(`\\b(${names.join('|')})\\b`, 'g')
   const mentioned = new Set<string>()
   for (const [path, found] of set.files)
@@ -205,11 +198,11 @@ export const pickVariables = (
       for (const name of readFileSync(path, 'latin1').match(pattern) ?? []) mentioned.add(name)
   // A compiler joins strings without a separator.
   const programs = named.map((path) => readFileSync(path))
-  const isNeeded = (name: string): boolean =>
-    ALWAYS_SENT.test(name) || mentioned.has(name) || programs.some((bytes) => bytes.includes(name))
+  const isMentioned = (name: string) =>
+    mentioned.has(name) || programs.some((bytes) => bytes.includes(name))
   const required = [...listReferences(JSON.stringify(run)), ...Object.keys(run.variables ?? {})]
   return Object.fromEntries([
-    ...names.filter(isNeeded).map((name) => [name, shell[name]!]),
+    ...chooseVariables('container', names, isMentioned).passed.map((name) => [name, shell[name]!]),
     ...required
       .filter((name) => name in shell)
       .map((name) => [toForwardedName(name), shell[name]!]),

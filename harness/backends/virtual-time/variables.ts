@@ -1,18 +1,36 @@
 /**
- * Chooses the environment variables of a program on virtual time. Each variable moves the stack, so passing all would give other bytes
- * in another shell. But dropping `BUG=1` from `BUG=1 schism test --program …` would test something else than the user thinks.
+ * Chooses the user's environment variables that reach a program on virtual time, or a job container. Each variable moves the stack, so
+ * passing all would give other bytes in another shell, and would send secrets to the engine. But dropping `BUG=1` from
+ * `BUG=1 schism test --program …` would test something else than the user thinks.
  */
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join } from 'node:path'
 import { collectErrorMessages } from '../../base/errors.ts'
 
 const SOURCE_FILE = /\.(py|rb|[cm]?[jt]s|go|java|class|clj|exs?|erl|pl|php|lua|sh)$/
-/** Variables that tell a runtime where its libraries are, or how to run. */
-const RUNTIME_VARIABLES =
-  /^(LD_LIBRARY_PATH|CLASSPATH|VIRTUAL_ENV|NODE_(PATH|OPTIONS|ENV)|JAVA_(HOME|TOOL_OPTIONS)|PYTHON(PATH|HOME)|RUBY(LIB|OPT)|GO(DEBUG|GC)|RUST_(LOG|BACKTRACE)|(GEM|BUNDLE|PYENV|RBENV|ASDF|DOTNET)_\w+)$/
-/** Variables of the user's session, which runtimes mention without needing them. */
-const SESSION_VARIABLES =
-  /^(_|CI|TERM|COLORTERM|SHELL|SHLVL|(OLD)?PWD|USER|LOGNAME|HOSTNAME|TMPDIR|TE?MP|EDITOR|DISPLAY|(LC|XDG|SSH|npm)_\w+)$/
+/** Variables that tell a runtime how to run, although the user's files need not mention them. */
+const RUNTIME_SETTINGS =
+  /^(CLASSPATH|NODE_ENV|JAVA_TOOL_OPTIONS|PYTHONPATH|RUBY(LIB|OPT)|GO(DEBUG|GC)|RUST_(LOG|BACKTRACE))$/
+/** Variables that tell a runtime where it is installed on this host. */
+const RUNTIME_PLACES =
+  /^(LD_LIBRARY_PATH|VIRTUAL_ENV|NODE_(PATH|OPTIONS)|JAVA_HOME|PYTHONHOME|(GEM|BUNDLE|PYENV|RBENV|ASDF|DOTNET)_\w+)$/
+
+/** For each place that gets variables: those that it never gets, and those that it gets even if no file mentions them. */
+const RULES = {
+  program: {
+    // Runtimes mention the variables of the user's session without needing them.
+    never:
+      /^(_|CI|TERM|COLORTERM|SHELL|SHLVL|(OLD)?PWD|USER|LOGNAME|HOSTNAME|TMPDIR|TE?MP|EDITOR|DISPLAY|(LC|XDG|SSH|npm)_\w+)$/,
+    always: [RUNTIME_SETTINGS, RUNTIME_PLACES],
+  },
+  container: {
+    // These describe this host, and would be wrong in the container.
+    never:
+      /^(_|PATH|Path|HOME|SHELL|SHLVL|USER|(OLD)?PWD|TMPDIR|TE?MP|CC|NODE_(OPTIONS|PATH|EXTRA_CA_CERTS)|PYTHONHOME|JAVA_HOME|VIRTUAL_ENV|SCHISM_QUEUE\w*|(XDG|LD|DYLD|DOCKER|SSH|GEM|npm)_\w+)$/,
+    always: [RUNTIME_SETTINGS, /^((SCHISM|COMPOSE)_\w+|COLUMNS)$/],
+  },
+} as const
+
 const SKIPPED_FOLDERS = /^(\..*|node_modules|results|findings|target|venv|__pycache__)$/
 const MAX_LISTED_FOLDERS = 300
 const MAX_SEARCHED_FILES = 300
@@ -31,20 +49,27 @@ export interface ProgramSources {
   readonly project: string
 }
 
-/** Passes the variables of runtimes, and those whose names occur in the program's sources. @param fixed those that schism sets */
+/** Passes the variables of runtimes, and those that the user's files mention. */
 export const chooseVariables = (
+  place: keyof typeof RULES,
+  given: readonly string[],
+  isMentioned: (name: string) => boolean,
+): ProgramVariables => {
+  const { never, always } = RULES[place]
+  const names = given.filter((name) => !never.test(name)).toSorted()
+  const passed = names.filter((name) => always.some((rule) => rule.test(name)) || isMentioned(name))
+  return { passed, withheld: names.filter((name) => !passed.includes(name)) }
+}
+
+/** Chooses the variables of a program by its sources. @param fixed those that schism sets */
+export const chooseProgramVariables = (
   sources: ProgramSources,
   shell: NodeJS.ProcessEnv,
   fixed: readonly string[],
 ): ProgramVariables => {
   const contents = readSources(sources)
-  const isNeeded = (name: string): boolean =>
-    RUNTIME_VARIABLES.test(name) || contents.some((bytes) => bytes.includes(name))
-  const names = Object.keys(shell)
-    .filter((name) => !fixed.includes(name) && !SESSION_VARIABLES.test(name))
-    .toSorted()
-  const passed = names.filter(isNeeded)
-  return { passed, withheld: names.filter((name) => !passed.includes(name)) }
+  const names = Object.keys(shell).filter((name) => !fixed.includes(name))
+  return chooseVariables('program', names, (name) => contents.some((bytes) => bytes.includes(name)))
 }
 
 /** Lists the source files of some folders, and of up to `limit` folders in all below them. The nearest come first. */
