@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Browser, chromium, type Page } from 'playwright-core'
 import { type History, HistoryBuilder } from '../checkers/core/history/history.ts'
-import { htmlReport } from '../results/report/html.ts'
+import { htmlReport } from '../results/report/render/html.ts'
 import type { VerdictRecord } from '../results/run.ts'
 import {
   createRegisterService,

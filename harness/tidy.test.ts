@@ -324,6 +324,13 @@ describe('the folders inside checkers/', () => {
   })
 })
 
+test('the folders inside results/report/ are built on its files, and not the other way round', () => {
+  const wrong = product
+    .filter(({ path }) => dirname(path) === 'results/report')
+    .filter(({ imports }) => imports.some(({ from }) => /^results\/report\/.*\//.test(from)))
+  expect(wrong.map(({ path }) => path)).toEqual([])
+})
+
 test('there are no import cycles, even among type imports', () => {
   const importsOf = new Map(
     product.map(({ path, imports }) => [path, imports.map(({ from }) => from)] as const),

@@ -24,7 +24,6 @@ export const versionResult = z.strictObject({
   summary: z.string().exactOptional().describe('the anomaly in one sentence'),
   problem: z.string().exactOptional().describe('what kept a run from a verdict'),
 })
-export type VersionResult = z.infer<typeof versionResult>
 
 const recording = z.strictObject({
   /** The date of the recording. */

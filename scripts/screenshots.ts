@@ -6,7 +6,7 @@ import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
-import { htmlReport } from '../results/report/html.ts'
+import { htmlReport } from '../results/report/render/html.ts'
 import { launchChromium } from '../results/report/testing/chromium.ts'
 import {
   type RecordedRunName,

@@ -77,9 +77,6 @@ export const wallTime = (): Date => new Date()
 /** Monotonic milliseconds, for measuring durations. */
 export const monotonicMs = (): number => performance.now()
 
-/** Reads the kernel's monotonic clock, in ns. The result is comparable between processes on the same machine. */
-export const kernelTimeNs = (): number => Number(process.hrtime.bigint())
-
 export const seconds = (s: number): number => s * 1e9
 /**
  * Converts milliseconds to nanoseconds, the unit of generators and histories.

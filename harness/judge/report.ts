@@ -6,10 +6,10 @@ import type { History } from '../../checkers/core/history/history.ts'
 import { backendTraits } from '../../results/backends.ts'
 import { omitUndefined } from '../../results/defined.ts'
 import { formatReplayCommand } from '../../results/replay-command.ts'
-import { type ConsoleReport, consoleReport } from '../../results/report/console.ts'
 import { MESSAGE_LOG, PASSING_LOG } from '../../results/report/message-lines.ts'
 import { readMessageLogChunks } from '../../results/report/message-pieces.ts'
 import { summarizeVerdict, type VerdictSummary } from '../../results/report/proof-context.ts'
+import { type ConsoleReport, consoleReport } from '../../results/report/render/console.ts'
 import type { Evidence } from '../../results/report/story/story.ts'
 import type { RunRecord, VerdictRecord } from '../../results/run.ts'
 import { files, StoreError, writeAtomically, writeVerdict } from '../../results/store.ts'
@@ -97,7 +97,7 @@ export const renderPage = async (
   history: History,
   known?: Evidence,
 ): Promise<string> => {
-  const { htmlReport } = await import('../../results/report/html.ts')
+  const { htmlReport } = await import('../../results/report/render/html.ts')
   if (run === undefined) return htmlReport({ run, verdict, history })
   const evidence = known ?? (await readEvidence(folder, run, verdict, history))
   const exact = backendTraits[run.backend].isInspectable && (await readReplays(folder))
@@ -108,7 +108,7 @@ const writeMarkdown = async (
   report: ConsoleReport & { readonly run: RunRecord },
 ): Promise<void> => {
   if (report.verdict.anomalies.length === 0) return
-  const { markdownReport } = await import('../../results/report/markdown.ts')
+  const { markdownReport } = await import('../../results/report/render/markdown.ts')
   writeAtomically(report.folder, files.markdown, markdownReport(report))
 }
 

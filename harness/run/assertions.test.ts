@@ -1,7 +1,7 @@
 /** Assertions in whole simulated runs. */
 import { expect, test } from 'vitest'
 import { findingSpec } from '../../results/finding.ts'
-import { consoleReport } from '../../results/report/console.ts'
+import { consoleReport } from '../../results/report/render/console.ts'
 import { defineSimulation } from '../backends/shared/node/simulation.ts'
 import { loadCatalog } from '../base/catalog.ts'
 import { Coverage, describeCoverage } from '../search/hunt/coverage.ts'

@@ -1,8 +1,8 @@
 /** Tests reports of runs whose files are well-formed but have unusual content. */
 import { expect, test } from 'vitest'
 import { inheritedNames } from '../../checkers/testing/odd-values.ts'
-import { consoleReport } from './console.ts'
 import { nodeLogs } from './node-logs.ts'
+import { consoleReport } from './render/console.ts'
 import { sampleRun } from './sample.test-helper.ts'
 
 const { run, verdict, history } = sampleRun('set')

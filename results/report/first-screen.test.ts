@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest'
 import { History } from '../../checkers/core/history/history.ts'
 import { conclusionFromReason, deriveConclusion, type ReasonCode, reasonCodes } from '../outcome.ts'
 import type { VerdictRecord } from '../run.ts'
-import { consoleReport } from './console.ts'
 import { buildReportInput } from './findings.ts'
 import { buildVerdictOverview, summarizeLevels } from './first-screen.ts'
+import { consoleReport } from './render/console.ts'
 import { type Sample, sampleRun } from './sample.test-helper.ts'
 
 const register = sampleRun('register')

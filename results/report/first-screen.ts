@@ -26,8 +26,6 @@ import type { LogLine } from './log-excerpt.ts'
 import { listBrokenRules, listRuleTexts, mergeRules, ruleLabels } from './rules.ts'
 import { formatCount, printableLine } from './text.ts'
 
-export type VerdictOverview = ReturnType<typeof buildVerdictOverview>
-
 /** The consistency levels that the history satisfies and violates. An absent field is unknown. */
 export interface LevelSummary {
   readonly kept?: string

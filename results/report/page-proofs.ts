@@ -15,7 +15,6 @@ import { listSentStatements } from './statements.ts'
 import { countLeadingSpaces, formatCount, printableLine } from './text.ts'
 
 export type PageProof = ReturnType<typeof pageProof>
-export type PageProofs = ReturnType<typeof pageProofs>
 
 const PROOFS_MAX = 12
 const LINES_MAX = 50

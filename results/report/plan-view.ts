@@ -10,11 +10,6 @@ export interface Fact {
   readonly text: string
 }
 
-export interface TableData {
-  readonly heads: readonly string[]
-  readonly rows: readonly (readonly string[])[]
-}
-
 const EPISODES_MAX = 500
 
 export const buildPlanView = (run: RunRecord | undefined) => {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { type EventInput, History } from '../../checkers/core/history/history.ts'
 import type { VerdictRecord } from '../run.ts'
-import { consoleReport } from './console.ts'
 import { pageProofs } from './page-proofs.ts'
 import { summarizeVerdict } from './proof-context.ts'
+import { consoleReport } from './render/console.ts'
 import { readRunEvents } from './run-events.ts'
 
 const at = (s: number, event: EventInput): EventInput => ({ ...event, time: s * 1e9 })

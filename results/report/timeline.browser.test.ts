@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { type EventInput, History, HistoryBuilder } from '../../checkers/core/history/history.ts'
-import { htmlReport } from './html.ts'
+import { htmlReport } from './render/html.ts'
 import { sampleRun } from './sample.test-helper.ts'
 import { setUpReportBrowser } from './testing/browser.ts'
 import { pollOptions } from './testing/chromium.ts'

@@ -2,7 +2,7 @@
 import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { historyWriters } from '../../../results/formats/write.ts'
-import { htmlReport } from '../../../results/report/html.ts'
+import { htmlReport } from '../../../results/report/render/html.ts'
 import { DEFAULT_STORE, files, storeFolders } from '../../../results/store.ts'
 import { wallTime } from '../../base/clock.ts'
 import type { JudgedHistory } from './prepare.ts'

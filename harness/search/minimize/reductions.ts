@@ -120,19 +120,6 @@ export const keepCallsNearFaults = (
   )
 }
 
-/** The same run with each fault a little earlier or later, and shorter or longer. */
-export const jitterFaults = (run: RunRecord, chance: Random): RunRecord => {
-  const { episodes } = run.schedule
-  if (episodes.some(({ at }) => at === undefined)) return run
-  const draw = (): number => (chance.int(0, 1) === 0 ? 0 : 2 * chance.float() - 1)
-  const shaken = episodes.map((episode) => ({
-    ...episode,
-    at: roundToTenthMs(Math.max(0, episode.at! + 2 * SHORTEST_S * draw())),
-    for: roundToTenthMs(episode.for * 3 ** draw()),
-  }))
-  return withEpisodes(run, shaken)
-}
-
 /** Keeps the calls within a span of time, s, and the episodes that overlap it. */
 export const keepTimeSpan = (run: RunRecord, from: number, to: number): RunRecord => {
   const { episodes, calls = [] } = run.schedule

@@ -2,7 +2,7 @@
 import 'uplot/dist/uPlot.min.css'
 import './style.css'
 import { render } from 'preact'
-import type { PageData } from '../page-data.ts'
+import type { PageData } from '../render/page-data.ts'
 import { useRunData } from './data/use-run-data.ts'
 import { panels } from './panels/index.tsx'
 import { View } from './view-state.ts'

@@ -14,7 +14,7 @@
  */
 import type { ComponentType } from 'preact'
 import type { Operations } from '../operations/operations.ts'
-import type { PageData } from '../page-data.ts'
+import type { PageData } from '../render/page-data.ts'
 import type { View } from './view-state.ts'
 
 export interface RunData {

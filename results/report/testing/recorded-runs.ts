@@ -22,7 +22,7 @@ import { readHistory } from '../../formats/read.ts'
 import { readRun } from '../../read-run.ts'
 import type { RunRecord, VerdictRecord } from '../../run.ts'
 import { findRelevantSpans, nodeLogs } from '../node-logs.ts'
-import type { PageInput } from '../page-data.ts'
+import type { PageInput } from '../render/page-data.ts'
 
 const folder = join(import.meta.dirname, '../../../corpus/histories/recorded')
 

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import uPlot from 'uplot'
 import type { NodeSeries } from '../../node-series.ts'
-import type { TimelineData } from '../../page-data.ts'
+import type { TimelineData } from '../../render/page-data.ts'
 import { readThemeColour } from '../canvas.ts'
 import { Legend } from '../elements.tsx'
 import type { View, Window } from '../view-state.ts'

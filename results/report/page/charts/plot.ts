@@ -3,7 +3,7 @@
  * elements, so they follow the colour scheme and screen readers can read them.
  */
 import type uPlot from 'uplot'
-import type { TimelineData } from '../../page-data.ts'
+import type { TimelineData } from '../../render/page-data.ts'
 import { describeLeaderChange } from '../../run-events.ts'
 import { readThemeColour } from '../canvas.ts'
 

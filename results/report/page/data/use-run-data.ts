@@ -1,7 +1,7 @@
 /** Starts the worker that decodes and searches the history, and exposes its results to the components. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Operations } from '../../operations/operations.ts'
-import type { PageData } from '../../page-data.ts'
+import type { PageData } from '../../render/page-data.ts'
 import { formatCount } from '../../text.ts'
 import type { LoadState, RunData } from '../run-data.ts'
 import type { WorkerMessage, WorkerRequest } from '../worker.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { htmlReport } from '../../html.ts'
 import { chunkMessageLog } from '../../message-pieces.ts'
+import { htmlReport } from '../../render/html.ts'
 import { setUpReportBrowser } from '../../testing/browser.ts'
 import { recordedRun } from '../../testing/recorded-runs.ts'
 

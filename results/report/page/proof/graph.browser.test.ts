@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { History } from '../../../../checkers/core/history/history.ts'
-import { htmlReport } from '../../html.ts'
+import { htmlReport } from '../../render/html.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
 import { setUpReportBrowser } from '../../testing/browser.ts'
 import { pollOptions } from '../../testing/chromium.ts'

@@ -1,5 +1,5 @@
 /** The details panel for the selected operation or fault. */
-import type { TimelineData } from '../../page-data.ts'
+import type { TimelineData } from '../../render/page-data.ts'
 import type { FaultView } from '../../run-events.ts'
 import { formatCount, formatDuration, formatSeconds, printableLine } from '../../text.ts'
 import { FactList, OutcomeIcon } from '../elements.tsx'

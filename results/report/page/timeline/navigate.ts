@@ -1,6 +1,6 @@
 /** Timeline navigation: jumps to the next operation, the nearest operation, or the first violation. */
 import { NONE, type Operations } from '../../operations/operations.ts'
-import type { TimelineData } from '../../page-data.ts'
+import type { TimelineData } from '../../render/page-data.ts'
 import type { View } from '../view-state.ts'
 import type { Scene } from './scene.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { History } from '../../../../checkers/core/history/history.ts'
-import { pageData } from '../../page-data.ts'
+import { pageData } from '../../render/page-data.ts'
 import { sampleRun } from '../../sample.test-helper.ts'
 import { roundTripOperations } from '../../testing/operations.ts'
 import { describeHit, formatBarLabel } from './describe.ts'

@@ -1,7 +1,7 @@
 /** Precomputes the data for drawing the timeline whenever the history or filter changes, so that a frame only does lookups. */
 import type { NodeSeries } from '../../node-series.ts'
 import { NONE, type Operations } from '../../operations/operations.ts'
-import type { TimelineData } from '../../page-data.ts'
+import type { TimelineData } from '../../render/page-data.ts'
 import type { FaultView } from '../../run-events.ts'
 import type { Window } from '../view-state.ts'
 import { LaneIndex } from './lane-index.ts'

@@ -7,36 +7,36 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import chalk from 'chalk'
-import type { History } from '../../checkers/core/history/history.ts'
-import { backendTraits } from '../backends.ts'
-import { listErrorReasons } from '../outcome.ts'
-import { formatReplayCommand } from '../replay-command.ts'
-import type { JudgedRule } from '../rules.ts'
-import type { RunRecord, VerdictRecord } from '../run.ts'
-import { files } from '../store.ts'
-import { tally } from '../tally.ts'
-import { hasUserTestError, suggestNextSteps } from './advice.ts'
-import { groupErrors } from './errors.ts'
+import type { History } from '../../../checkers/core/history/history.ts'
+import { backendTraits } from '../../backends.ts'
+import { listErrorReasons } from '../../outcome.ts'
+import { formatReplayCommand } from '../../replay-command.ts'
+import type { JudgedRule } from '../../rules.ts'
+import type { RunRecord, VerdictRecord } from '../../run.ts'
+import { files } from '../../store.ts'
+import { tally } from '../../tally.ts'
+import { hasUserTestError, suggestNextSteps } from '../advice.ts'
+import { groupErrors } from '../errors.ts'
 import {
   buildReportInput,
   describeSystem,
   hasFaultRecords,
   neverStarted,
   type ReportInput,
-} from './findings.ts'
-import { collectVerdictNotes, summarizeLevels } from './first-screen.ts'
-import { findMarkedOperation } from './graph.ts'
-import { formatPromise, headline, listFindingSummaries, type Tone } from './headline.ts'
-import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from './measure.ts'
-import { MESSAGE_LOG } from './message-lines.ts'
-import { buildProof, formatOperationCells, operationHeaders, type Proof } from './proof.ts'
-import { describeProofContext } from './proof-context.ts'
-import { listBrokenRules, listRuleTexts, ruleLabels } from './rules.ts'
-import { countLeaderChanges, type FaultView } from './run-events.ts'
-import { listSentStatements } from './statements.ts'
-import { buildStory, type Evidence, type Story } from './story/story.ts'
-import { describeRow, describeStory } from './story/story-text.ts'
-import { findOutputWidth, joinBlocks, textTable, wrap, wrapHard } from './terminal.ts'
+} from '../findings.ts'
+import { collectVerdictNotes, summarizeLevels } from '../first-screen.ts'
+import { findMarkedOperation } from '../graph.ts'
+import { formatPromise, headline, listFindingSummaries, type Tone } from '../headline.ts'
+import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from '../measure.ts'
+import { MESSAGE_LOG } from '../message-lines.ts'
+import { buildProof, formatOperationCells, operationHeaders, type Proof } from '../proof.ts'
+import { describeProofContext } from '../proof-context.ts'
+import { listBrokenRules, listRuleTexts, ruleLabels } from '../rules.ts'
+import { countLeaderChanges, type FaultView } from '../run-events.ts'
+import { listSentStatements } from '../statements.ts'
+import { buildStory, type Evidence, type Story } from '../story/story.ts'
+import { describeRow, describeStory } from '../story/story-text.ts'
+import { findOutputWidth, joinBlocks, textTable, wrap, wrapHard } from '../terminal.ts'
 import {
   countLeadingSpaces,
   formatCount,
@@ -44,7 +44,7 @@ import {
   formatSeconds,
   pluralize,
   printableLine,
-} from './text.ts'
+} from '../text.ts'
 
 export interface ConsoleReport extends Evidence {
   /** Absent for a history from another tool. */

@@ -1,16 +1,16 @@
 import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
-import { History } from '../../checkers/core/history/history.ts'
-import { htmlReport } from './html.ts'
-import type { PageInput } from './page-data.ts'
-import { sampleRun } from './sample.test-helper.ts'
+import { History } from '../../../checkers/core/history/history.ts'
+import { sampleRun } from '../sample.test-helper.ts'
 import {
   type OpenedReport,
   type OpenReportOptions,
   setUpReportBrowser,
   waitUntilDrawn,
-} from './testing/browser.ts'
-import { pollOptions } from './testing/chromium.ts'
+} from '../testing/browser.ts'
+import { pollOptions } from '../testing/chromium.ts'
+import { htmlReport } from './html.ts'
+import type { PageInput } from './page-data.ts'
 
 const openText = setUpReportBrowser()
 

@@ -1,11 +1,11 @@
 import chalk from 'chalk'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { type EventInput, History } from '../../checkers/core/history/history.ts'
-import { conclusionFromReason, deriveConclusion } from '../outcome.ts'
-import type { VerdictRecord } from '../run.ts'
+import { type EventInput, History } from '../../../checkers/core/history/history.ts'
+import { conclusionFromReason, deriveConclusion } from '../../outcome.ts'
+import type { VerdictRecord } from '../../run.ts'
+import type { NodeLog } from '../log-excerpt.ts'
+import { type Sample, sampleRun } from '../sample.test-helper.ts'
 import { consoleReport } from './console.ts'
-import type { NodeLog } from './log-excerpt.ts'
-import { type Sample, sampleRun } from './sample.test-helper.ts'
 
 beforeAll(() => {
   chalk.level = 0

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
-import { History } from '../../checkers/core/history/history.ts'
-import { layOutProof } from './drawing.ts'
+import { History } from '../../../checkers/core/history/history.ts'
+import { layOutProof } from '../drawing.ts'
+import { buildProof } from '../proof.ts'
+import { readRunEvents } from '../run-events.ts'
+import { sampleRun } from '../sample.test-helper.ts'
 import { htmlReport, toScriptSafeJson } from './html.ts'
 import { type PageInput, pageData } from './page-data.ts'
-import { buildProof } from './proof.ts'
-import { readRunEvents } from './run-events.ts'
-import { sampleRun } from './sample.test-helper.ts'
 
 const set = sampleRun('set')
 

@@ -3,12 +3,12 @@
  * Content-Security-Policy allows only the page's own script, style and worker. Responses from the system under test are
  * stored in non-executable data blocks and rendered only as text. See `page/run-data.ts` for the page's structure.
  */
-import { encodeAttachments } from './attachments.ts'
-import { checkInlineCode, contentPolicy, htmlPage } from './html-page.ts'
-import { operationBlocks } from './operations/encode.ts'
-import type { PageFiles } from './page-build.ts'
+import { encodeAttachments } from '../attachments.ts'
+import { checkInlineCode, contentPolicy, htmlPage } from '../html-page.ts'
+import { operationBlocks } from '../operations/encode.ts'
+import type { PageFiles } from '../page-build.ts'
+import { pageFiles } from '../page-files.ts'
 import { type PageInput, pageData } from './page-data.ts'
-import { pageFiles } from './page-files.ts'
 
 export const reportPolicy = (files: PageFiles): string => contentPolicy(files, ['worker-src blob:'])
 

@@ -2,21 +2,21 @@
  * Everything that the page shows except the history itself. Strings are preformatted and bounded, so the page does not
  * interpret runs and this data stays small for any run.
  */
-import type { History } from '../../checkers/core/history/history.ts'
-import type { LongestPrefix } from '../../checkers/strong-consistency/linearizable/longest-prefix.ts'
-import { type BranchesRecord, describeBranches } from '../branches.ts'
-import type { RunRecord, VerdictRecord } from '../run.ts'
-import { groupErrors } from './errors.ts'
-import { buildFatePlot } from './fates.ts'
-import { buildReportInput, hasFaultRecords, neverStarted, type ReportInput } from './findings.ts'
-import { buildVerdictOverview } from './first-screen.ts'
-import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from './measure.ts'
-import { selectLastLogLines } from './node-logs.ts'
-import { buildConvergenceSeries, clockOffsets } from './node-series.ts'
-import { pageProofs } from './page-proofs.ts'
-import { buildPlanView, environment, type Fact, listRunSettings } from './plan-view.ts'
-import { buildStory, type Evidence } from './story/story.ts'
-import { formatCount, formatDuration, printableLine } from './text.ts'
+import type { History } from '../../../checkers/core/history/history.ts'
+import type { LongestPrefix } from '../../../checkers/strong-consistency/linearizable/longest-prefix.ts'
+import { type BranchesRecord, describeBranches } from '../../branches.ts'
+import type { RunRecord, VerdictRecord } from '../../run.ts'
+import { groupErrors } from '../errors.ts'
+import { buildFatePlot } from '../fates.ts'
+import { buildReportInput, hasFaultRecords, neverStarted, type ReportInput } from '../findings.ts'
+import { buildVerdictOverview } from '../first-screen.ts'
+import { formatOutcomeRows, listPerformanceFigures, outcomeTableHeaders } from '../measure.ts'
+import { selectLastLogLines } from '../node-logs.ts'
+import { buildConvergenceSeries, clockOffsets } from '../node-series.ts'
+import { pageProofs } from '../page-proofs.ts'
+import { buildPlanView, environment, type Fact, listRunSettings } from '../plan-view.ts'
+import { buildStory, type Evidence } from '../story/story.ts'
+import { formatCount, formatDuration, printableLine } from '../text.ts'
 
 export type PageData = ReturnType<typeof pageData>
 
