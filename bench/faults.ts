@@ -5,7 +5,7 @@
  *
  *   npm run bench -- faults [--write] [FAULT...]
  *
- * `--write` saves the medians for the table in docs/reference/faults.md (`npx tsx scripts/docs.ts`).
+ * `--write` saves the medians for the table in docs/reference/faults.md (`npx tsx scripts/docs/generate.ts`).
  */
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'

@@ -5,7 +5,7 @@ import { type EventInput, History } from '../checkers/core/history/history.ts'
 import { findBrokenRule } from '../checkers/core/rule.ts'
 import { runRules } from '../checkers/rules/run.ts'
 import { loadCatalog } from '../harness/base/catalog.ts'
-import { listBuiltInRules } from '../scripts/rules.ts'
+import { listBuiltInRules } from '../scripts/docs/rules.ts'
 import { programMutants } from './testing/mutants/programs.ts'
 import { rows, testRow } from './testing/mutants/table.ts'
 

@@ -1,4 +1,4 @@
-/** The configuration of the documentation site. `npm run docs:dev` serves the site; scripts/site.mjs has the other commands. */
+/** The configuration of the documentation site. `npm run docs:dev` serves the site; scripts/docs/site.mjs has the other commands. */
 import { slug } from 'github-slugger'
 import { defineConfig } from 'vitepress'
 import { base, exists } from './files.mjs'
@@ -15,7 +15,7 @@ export default defineConfig({
   head: [['link', { rel: 'icon', href: `${base}logo.svg` }]],
   // check/ finds dead links after the build, and dead anchors too.
   ignoreDeadLinks: true,
-  srcExclude: ['**/_*.md', 'discoveries/*/results/**'],
+  srcExclude: ['**/_*.md'],
   // Keeps the sidebar and the list of pages out of each HTML file.
   metaChunk: true,
   markdown: {

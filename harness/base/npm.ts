@@ -3,7 +3,7 @@
  * so they are no dependencies of schism.
  *
  * Each set of packages that a built-in system needs has a lock file of npm in `locks/npm/`, with the digests of all direct and
- * indirect dependencies. `scripts/pin-downloads.ts` writes these files.
+ * indirect dependencies. `scripts/release/pin-downloads.ts` writes these files.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'

@@ -1,7 +1,7 @@
 /**
  * The built package contains its code twice. `dist/` has one file per module; these files are bundled for containers and for
  * virtual time. `dist/packed/` has the same modules merged into a few files, and the host runs those
- * (`scripts/join-modules.mjs`).
+ * (`scripts/build/join-modules.mjs`).
  *
  * In packed code, `import.meta.dirname` and `import.meta.filename` still name the unpacked file, because scripts and pages
  * are stored next to it. `import.meta.url` names the packed file, so threads and processes that start from a URL use packed

@@ -1,4 +1,4 @@
-/** The built-in checkers and models, each loaded on demand. Generated: `npx tsx scripts/docs.ts` */
+/** The built-in checkers and models, each loaded on demand. Generated: `npx tsx scripts/docs/generate.ts` */
 export const builtInCheckers = {
   'antithesis': () => import('../../checkers/data-types/antithesis.ts'),
   'availability': () => import('../../checkers/run/availability.ts'),

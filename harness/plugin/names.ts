@@ -1,4 +1,4 @@
-/** The names of plug-ins that a configuration may give. Generated: `npx tsx scripts/docs.ts` */
+/** The names of plug-ins that a configuration may give. Generated: `npx tsx scripts/docs/generate.ts` */
 export type WorkloadName =
   | 'antithesis'
   | 'bank'

@@ -17,10 +17,10 @@ export const deployments: Part = {
   // `schism clean` also removes unnamed images and cached disks, which another check may be about to use.
   runsAlone: true,
   checks: [
-    runScript('two controllers', [process.execPath, 'scripts/two-controllers.mjs'], []),
+    runScript('two controllers', [process.execPath, 'scripts/acceptance/two-controllers.mjs'], []),
     runScript(
       'swarm stack',
-      ['bash', 'scripts/check-stack.sh'],
+      ['bash', 'scripts/acceptance/check-stack.sh'],
       ['campaigns/stack.yml', 'campaigns/Dockerfile'],
     ),
   ],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { judgeReplay, parseReplay } from './other-projects.ts'
 
-const SCRIPT = 'cd docs/discoveries/store\nnpm install\nnpx schism replay lost-write\n'
+const SCRIPT = 'cd corpus/discoveries/store\nnpm install\nnpx schism replay lost-write\n'
 const PAGE = [
   '```sh',
   `${SCRIPT}\`\`\``,
@@ -14,7 +14,7 @@ const replay = parseReplay(PAGE.join('\n'))!
 
 test('a page gives the folder, the commands and the quoted output of its replay', () => {
   expect(replay).toEqual({
-    folder: 'docs/discoveries/store',
+    folder: 'corpus/discoveries/store',
     script: SCRIPT,
     quotes: ['read 1 at', 'although 2 was written'],
   })

@@ -11,7 +11,7 @@ const CONFIGURATION = /^(package(-lock)?\.json|tsconfig.*)$/
 /** Vitest loads these files, and what they import, for every test. */
 const SET_UP = ['vitest.config.ts', 'scripts/suite/set-up.ts', 'scripts/suite/test-folder.ts']
 const BUILT =
-  /^(bin|checkers|harness|locks|nemesis|results|systems|workloads)\/|^scripts\/[^/]*\.mjs$/
+  /^(bin|checkers|harness|locks|nemesis|results|systems|workloads)\/|^scripts\/(build\/)?[^/]*\.mjs$/
 const FOR_TESTS = /\.test(-helper)?\.ts$|\/testing\//
 const MODULE = /\.(tsx?|mjs)$/
 
@@ -88,7 +88,7 @@ export const listAffectedTests = (commit: string): readonly string[] => {
   )
   // These read every source file of their kind.
   const always = changed.some((file) => /\.(tsx?|mjs|[ch])$/.test(file))
-    ? ['harness/tidy.test.ts', 'scripts/suite/mutations.test.ts', 'scripts/format-c.test.ts']
+    ? ['harness/tidy.test.ts', 'scripts/suite/mutations.test.ts', 'scripts/build/format-c.test.ts']
     : []
   return [...new Set([...selectAffected(tests, changed, read), ...always])]
 }

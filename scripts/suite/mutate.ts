@@ -54,7 +54,7 @@ const build = async (folder: string): Promise<void> => {
   const run = execa({ cwd: folder, preferLocal: true, stdio: 'inherit' })
   // Declarations cannot name types by a path that leads through the link to node_modules.
   await run('tsc', ['-p', 'tsconfig.build.json', '--noCheck', '--preserveSymlinks'])
-  for (const step of ['bundle', 'copy-assets']) await run('node', [`scripts/${step}.mjs`])
+  for (const step of ['bundle', 'copy-assets']) await run('node', [`scripts/build/${step}.mjs`])
 }
 
 /** Returns the first test that fails, or undefined if all pass. @throws if no test has run, or only a file has failed */

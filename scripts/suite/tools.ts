@@ -4,7 +4,7 @@ import { whyNoEngine } from '../../harness/backends/shared/engine/engine.ts'
 import { whyNoVirtualTime } from '../../harness/backends/virtual-time/environment.ts'
 import { findOnPath } from '../../harness/base/platform.ts'
 
-export const INSTALL_COMMAND = 'sudo bash scripts/install-test-tools.sh'
+export const INSTALL_COMMAND = 'sudo bash scripts/suite/install-test-tools.sh'
 
 const CHROMIUM = '/usr/bin/chromium'
 

@@ -35,7 +35,7 @@ const posixOnly = [
   'harness/targets/compose/compose',
   'harness/search/replay/findings',
   'harness/targets/{drivers,misbehaviour,odd-compose-files,resolve}',
-  'scripts/{docs,findings,start,api/api}',
+  'scripts/{docs/generate,measure/findings,start,api/api}',
   // These tests remove open files, or expect the line ends and socket errors of POSIX.
   'harness/backends/shared/node/{journal,world}',
 ]

@@ -1,4 +1,4 @@
-/** End-to-end test on an engine that shares no network, files or processes with schism (`scripts/isolated-engine.sh`). */
+/** End-to-end test on an engine that shares no network, files or processes with schism (`scripts/suite/isolated-engine.sh`). */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ const root = join(import.meta.dirname, '../../..')
 const isolatedEngine = (action: string, ...images: readonly string[]) =>
   execa(
     'bash',
-    [join(root, 'scripts/isolated-engine.sh'), action, `test-${process.pid}`, ...images],
+    [join(root, 'scripts/suite/isolated-engine.sh'), action, `test-${process.pid}`, ...images],
     { env: { OWNER_PID: String(process.pid) } },
   )
 

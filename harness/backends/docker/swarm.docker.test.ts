@@ -1,4 +1,4 @@
-/** One cluster on two engines, each in a network namespace of its own (`scripts/two-hosts.sh`). */
+/** One cluster on two engines, each in a network namespace of its own (`scripts/suite/two-hosts.sh`). */
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
@@ -10,7 +10,7 @@ import { openOtherEngines } from './swarm.ts'
 import { canPing, listLeftovers, toyRequest } from './testing/toy-cluster.ts'
 
 const twoHosts = (...args: readonly string[]) =>
-  execa('bash', [join(import.meta.dirname, '../../../scripts/two-hosts.sh'), ...args])
+  execa('bash', [join(import.meta.dirname, '../../../scripts/suite/two-hosts.sh'), ...args])
 
 describe.skipIf(process.getuid?.() !== 0)('a cluster on two hosts', () => {
   const request = toyRequest({ nodes: 3, needs: { 'lose-unsynced': ['volume'] } })

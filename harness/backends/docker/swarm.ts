@@ -4,7 +4,9 @@
  * host has its own agent, which injects faults into its nodes. No host has an address in the overlay network, so clients use
  * the tunnel.
  */
+
 import { EnvironmentError, messageOf, UsageError } from '../../base/errors.ts'
+import type { PrintProgress } from '../../plugin/packages.ts'
 import { findImageId } from '../shared/engine/base-image.ts'
 import type { PreparedImage } from '../shared/engine/build.ts'
 import { describeControllerHost, parseEndpoint } from '../shared/engine/connection/choose.ts'
@@ -67,7 +69,7 @@ export const copyImages = async (
   own: Engine,
   { address, engine }: OtherEngine,
   images: readonly PreparedImage[],
-  progress: (line: string) => void,
+  progress: PrintProgress,
 ): Promise<void> => {
   for (const { name, id } of new Set(images)) {
     if ((await findImageId(engine, name)) === id) continue

@@ -1,4 +1,4 @@
-/** The plans of the built-in faults. Generated: `npx tsx scripts/docs.ts` */
+/** The plans of the built-in faults. Generated: `npx tsx scripts/docs/generate.ts` */
 import type { Links, Targets } from './targets.ts'
 
 /** The name of each fault, and its settings. `docs/reference/faults.md` explains them. */

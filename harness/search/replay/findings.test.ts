@@ -1,7 +1,7 @@
 /**
  * Regression tests for the simulated findings under corpus/findings/. The plan of a seeded bug must still reproduce it, and
  * must pass on the correct build. A bug that was found in the correct build must stay fixed.
- * If a plan no longer reproduces its bug, `node scripts/findings.mjs --again SYSTEM:BUG` hunts for a new one.
+ * If a plan no longer reproduces its bug, `node scripts/measure/findings.mjs --again SYSTEM:BUG` hunts for a new one.
  */
 import { basename, dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'

@@ -3,7 +3,7 @@
  * them seeded random numbers. It is linked against no libc, so it takes these few functions from
  * the process that loads it, with glibc and with musl.
  *
- * After a change, run `npx tsx scripts/voidstar.ts`.
+ * After a change, run `npx tsx scripts/build/voidstar.ts`.
  */
 #include <fcntl.h>
 #include <stdbool.h>

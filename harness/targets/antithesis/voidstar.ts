@@ -1,4 +1,4 @@
-/** libvoidstar.so for x86-64, with gzip and Base64. Generated from voidstar.c by scripts/voidstar.ts: do not edit. */
+/** libvoidstar.so for x86-64, with gzip and Base64. Generated from voidstar.c by scripts/build/voidstar.ts: do not edit. */
 export const VOIDSTAR = `
 H4sIAAAAAAAAA61WX0xbVRj/bv+MbuqADrbpnGAC2ml2xyUzIpFZRhkHZYNZWDCElAu9pXW0l7S3KMRkJgyTm4U3HzSaRR808WmLDwvDBIFqTHxqePBFHxbj
 TGEaiVGjxnj0tN8Ht8fVp30vv/v9zvmd851zfj09l7r7zrgUBSjccAp2M4AgYk2Vk2sDDwShFmqKfb1QOW55yhFqSiB0e5ztdeV4GYt4SynXuVBXQF2hrhyD

@@ -1,5 +1,5 @@
 /**
- * The assembled code that a process runs when its clock is shifted. Generated from asm/*.s by scripts/shims.ts: do not
+ * The assembled code that a process runs when its clock is shifted. Generated from asm/*.s by scripts/build/shims.ts: do not
  * edit.
  */
 

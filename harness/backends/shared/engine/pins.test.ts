@@ -11,7 +11,7 @@ import { downloadPinned } from './conda.ts'
 import { downloadFromNpm } from './npm.ts'
 import { findCondaFiles, findDebianImage, readPins } from './pins.ts'
 
-test('every package from npm, or for x86-64 from conda-forge, has a digest (scripts/pin-downloads.ts)', async () => {
+test('every package from npm, or for x86-64 from conda-forge, has a digest (scripts/release/pin-downloads.ts)', async () => {
   const pins = readPins()
   const { systems } = await loadCatalog()
   const images = [...systems.values()]

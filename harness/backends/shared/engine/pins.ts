@@ -1,4 +1,4 @@
-/** The digests of what schism downloads for its images. `scripts/pin-downloads.ts` writes them into `locks/downloads.json`. */
+/** The digests of what schism downloads for its images. `scripts/release/pin-downloads.ts` writes them into `locks/downloads.json`. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DebianRelease } from '../../../plugin/container.ts'

@@ -1,5 +1,5 @@
 /**
- * Virtual time on an engine that shares no network, files or processes with schism (`scripts/isolated-engine.sh`), from a controller
+ * Virtual time on an engine that shares no network, files or processes with schism (`scripts/suite/isolated-engine.sh`), from a controller
  * that has no compiler and may not use ptrace.
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -28,7 +28,7 @@ let engineVariables = {}
 const isolatedEngine = (action: string, ...images: readonly string[]) =>
   execa(
     'bash',
-    [join(root, 'scripts/isolated-engine.sh'), action, `virtual-${process.pid}`, ...images],
+    [join(root, 'scripts/suite/isolated-engine.sh'), action, `virtual-${process.pid}`, ...images],
     {
       env: { OWNER_PID: String(process.pid) },
     },

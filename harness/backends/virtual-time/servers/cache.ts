@@ -31,6 +31,7 @@ import {
   messageOf,
   UsageError,
 } from '../../../base/errors.ts'
+import type { PrintProgress } from '../../../plugin/packages.ts'
 
 const DEFAULT_SIZE_LIMIT = '10GB'
 /** The free disk space that is required before a cache entry is created. */
@@ -46,7 +47,7 @@ export const locateCache = (): string => cacheFolder('servers')
 type MakeEntry = (folder: string, signal: AbortSignal) => Promise<void>
 
 export interface WaitOptions {
-  readonly progress: (line: string) => void
+  readonly progress: PrintProgress
   readonly signal: AbortSignal
 }
 
