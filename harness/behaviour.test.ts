@@ -88,7 +88,6 @@ const commands = [
   'show',
   'ci nowhere.ts',
   'convert recorded/etcd.jsonl',
-  'completion bash',
   'no-such-command',
   '--version',
   '--help',

@@ -17,7 +17,6 @@ import { Interrupted } from '../base/errors.ts'
 import { UsageErrors } from '../base/input-errors.ts'
 import { addPasswordsIn, addSecretVariables } from '../base/secrets.ts'
 import { chooseForceColor } from './colours.ts'
-import { COMPLETION_FLAG } from './command.ts'
 import { loadCommands } from './commands.ts'
 import { parsePlainArguments } from './plain-arguments.ts'
 
@@ -72,11 +71,6 @@ const carryOut = async (
   // This import comes after the colour settings, because chalk reads FORCE_COLOR once, when it is loaded.
   const { guardOutput } = await import('../base/output-guard.ts')
   guardOutput()
-  if (argv[0] === COMPLETION_FLAG) {
-    const { completeWords } = await import('./complete.ts')
-    for (const word of await completeWords(argv.slice(1))) console.log(word)
-    return [VALID]
-  }
   const name = argv.find((word) => !word.startsWith('-'))
   const asksForHelp = argv.includes('--help') || argv.includes('-h')
   if (argv.length === 0 || name === 'help' || (name === undefined && asksForHelp)) {

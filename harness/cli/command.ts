@@ -102,9 +102,6 @@ export const defineCommand = <const P extends CommandOptions, const O extends Co
   command: CommandDefinition<P, O>,
 ): CommandDefinition => command as unknown as CommandDefinition
 
-/** The flag that yargs' shell scripts pass to ask for completions. */
-export const COMPLETION_FLAG = '--get-yargs-completions'
-
 /** Replaces `-` (standard input or output) while yargs parses, because yargs would drop it. */
 export const DASH_PLACEHOLDER = '\u0000-'
 
@@ -159,7 +156,7 @@ const toYargsOption = (option: CommandOption): Options => {
 interface YargsModuleOptions {
   readonly signal: AbortSignal
   readonly done: (conclusions: readonly Conclusion[]) => void
-  /** Whether help or completions may be printed. If not, the options are hidden. */
+  /** Whether help may be printed. If not, the options are hidden. */
   readonly showsHelp: boolean
 }
 

@@ -91,7 +91,6 @@ describe('--json prints a document that matches its schema', () => {
     ['show RUN OTHER', ['show', '0038', '20261121T0457']],
     ['list', ['list']],
     ['doctor', ['doctor']],
-    ['completion', ['completion', 'bash']],
     ['init', ['init', 'stdio']],
   ])('for schism %s %j', async (command, args) => {
     const { stdout, stderr } = await schism(...args, '--json')
@@ -291,7 +290,7 @@ describe('the CLI', () => {
     [['show', '1999', '--store', store], /no run "1999"; "schism show" lists them/],
     [['replay'], /^too few arguments: expected schism replay <run>, as in "schism replay /],
     [['serve', '--port', '99999'], /--port 99999: expected an integer from 0 to 65535/],
-    [['completion', 'tcsh'], /^completion tcsh: unknown; /],
+    [['list', 'tcsh'], /^list tcsh: unknown; /],
     [['convert', 'history.edn', '--to', 'jsonl', '--json'], /--json: needs --output/],
     [['shwo', 'latest'], /unknown command "shwo"; did you mean "show"\?/],
     [['show', '--stor', 'x'], /unknown option --stor; did you mean "--store"\?/],

@@ -91,11 +91,6 @@ export const commandGroups: Readonly<Record<string, Readonly<Record<string, Entr
         'remove containers, networks and volumes that killed runs and --keep-cluster left behind, unused images, and caches',
       load: async () => (await import('./clean.ts')).cleanCommand,
     },
-    completion: {
-      command: 'completion <shell>',
-      describe: 'print a completion script for your shell',
-      load: async () => (await import('./completion.ts')).completionCommand,
-    },
   },
   'Work with other machines and tools': {
     worker: {

@@ -6,7 +6,6 @@ import { UsageError } from '../base/errors.ts'
 import { findClosestName, formatDidYouMean } from '../base/suggestion.ts'
 import { version } from '../base/version.ts'
 import {
-  COMPLETION_FLAG,
   type Command,
   type CommandOption,
   commonOptions,
@@ -32,7 +31,7 @@ export const createParser = (
   { known, signal, done }: ParserOptions,
 ): Argv => {
   // yargs lays out the help for every command line, which takes far longer than parsing it.
-  const showsHelp = argv.some((word) => word.includes('help') || word === COMPLETION_FLAG)
+  const showsHelp = argv.some((word) => word.includes('help'))
   const cli = yargs(argv.map((word) => (word === '-' ? DASH_PLACEHOLDER : word)))
     .detectLocale(false)
     .scriptName('schism')

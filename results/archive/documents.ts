@@ -287,5 +287,4 @@ export const jsonOutputSchemas: Readonly<Record<string, z.ZodObject>> = {
       .describe('seeds tried, if the recorded one missed the violation on another machine'),
     branches: branchesRecord.exactOptional().describe('with --branch'),
   }),
-  completion: versioned({ shell: z.string(), script: z.string() }),
 }

@@ -48,6 +48,16 @@ const formatType = (schema: Schema, indent: string): string => {
 const formatField = (key: string, schema: Schema, indent: string): string =>
   `${indent}readonly ${key}: ${formatType(schema, indent)}`.replace(': \n', ':\n')
 
+/** Formats the plan of a fault, or refers to the first fault that has the same. */
+const formatPlan = (name: string, faults: Catalog['faults']): string => {
+  const describe = (one: string): string => JSON.stringify(toJson(faults.get(one)!.schema))
+  const first = [...faults.keys()].find((other) => describe(other) === describe(name))!
+  const key = /\W/.test(name) ? quote(name) : name
+  return first === name
+    ? formatField(key, toJson(faults.get(name)!.schema), '  ')
+    : `  readonly ${key}: FaultPlans[${quote(first)}]`
+}
+
 export const generatePlanTypes = ({ faults }: Catalog): string =>
   [
     '/** The plans of the built-in faults. Generated: `npx tsx scripts/docs/generate.ts` */',
@@ -55,9 +65,9 @@ export const generatePlanTypes = ({ faults }: Catalog): string =>
     '',
     '/** The name of each fault, and its settings. `docs/reference/faults.md` explains them. */',
     'export interface FaultPlans {',
-    ...[...faults].flatMap(([name, { summary, schema }]) => [
+    ...[...faults].flatMap(([name, { summary }]) => [
       `  /** ${summary[0]!.toUpperCase()}${summary.slice(1)}. */`,
-      formatField(/\W/.test(name) ? quote(name) : name, toJson(schema), '  '),
+      formatPlan(name, faults),
     ]),
     ...(['clock-skew', 'network-partition'] as const).flatMap((alias) => [
       `  /** Another name for \`${aliases.faults[alias]}\`. */`,

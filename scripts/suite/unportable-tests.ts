@@ -12,7 +12,7 @@ const linuxOnly = [
 
 const posixOnly = [
   // These tests start a POSIX shell, its tools or `#!` scripts, or send signals.
-  'harness/cli/{campaign,ci,commands,complete,exit-codes,exit-codes.redis,hunt,workflows}',
+  'harness/cli/{campaign,ci,commands,exit-codes,exit-codes.redis,hunt,workflows}',
   'harness/targets/compose/interpolate',
   'harness/library/{docs,run/run}',
   'harness/executor/queue/*',

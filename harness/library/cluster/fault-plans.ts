@@ -90,18 +90,14 @@ export interface FaultPlans {
     readonly targets: Targets
   }
   /** Fills the disks of nodes (ENOSPC). */
-  readonly 'disk-full': {
-    readonly targets: Targets
-  }
+  readonly 'disk-full': FaultPlans['disk-error']
   /** Limits the disk throughput of nodes. */
   readonly 'disk-slow': {
     readonly targets: Targets
     readonly bytesPerSecond: number
   }
   /** Makes disk writes hang for a while. */
-  readonly 'disk-stall': {
-    readonly targets: Targets
-  }
+  readonly 'disk-stall': FaultPlans['disk-error']
   /** Duplicates network packets. */
   readonly duplicate: {
     readonly links: Links
@@ -113,9 +109,7 @@ export interface FaultPlans {
     readonly spare?: number
   }
   /** Kills processes (SIGKILL) and restarts them with their data. */
-  readonly kill: {
-    readonly targets: Targets
-  }
+  readonly kill: FaultPlans['disk-error']
   /** Simulates a power failure: kills nodes and discards data that was not synced to disk. */
   readonly 'lose-unsynced': {
     readonly targets: Targets
@@ -146,10 +140,7 @@ export interface FaultPlans {
     readonly periodMs: number
   }
   /** Removes nodes from the running cluster, then adds them again. */
-  readonly 'membership:shrink': {
-    readonly targets: Targets
-    readonly force?: true
-  }
+  readonly 'membership:shrink': FaultPlans['membership:replace']
   /** Limits the memory of nodes, or makes the kernel kill them (OOM). */
   readonly memory:
     | {
@@ -234,19 +225,9 @@ export interface FaultPlans {
     readonly nth?: number
   }
   /** Holds the request until the episode ends. */
-  readonly 'request:delay': {
-    readonly from?: string
-    readonly to?: string
-    readonly request?: string
-    readonly nth?: number
-  }
+  readonly 'request:delay': FaultPlans['request:delay-answer']
   /** Resets the clients’ connections while a node waits for the answer. */
-  readonly 'request:hang-up': {
-    readonly from?: string
-    readonly to?: string
-    readonly request?: string
-    readonly nth?: number
-  }
+  readonly 'request:hang-up': FaultPlans['request:delay-answer']
   /** Kills the sender or the receiver of the request. */
   readonly 'request:kill': {
     readonly from?: string
@@ -257,19 +238,9 @@ export interface FaultPlans {
     readonly heldMs?: number
   }
   /** Drops the answer and resets its connection. */
-  readonly 'request:lose-answer': {
-    readonly from?: string
-    readonly to?: string
-    readonly request?: string
-    readonly nth?: number
-  }
+  readonly 'request:lose-answer': FaultPlans['request:delay-answer']
   /** Drops the request and resets its connection. */
-  readonly 'request:lose': {
-    readonly from?: string
-    readonly to?: string
-    readonly request?: string
-    readonly nth?: number
-  }
+  readonly 'request:lose': FaultPlans['request:delay-answer']
   /** Resets TCP connections. */
   readonly reset: {
     readonly links: Links
@@ -320,15 +291,9 @@ export interface FaultPlans {
     readonly nodes: 'all' | number
   }
   /** Upgrades nodes to the next version. */
-  readonly 'version:upgrade': {
-    readonly order: 'rolling' | 'together'
-    readonly nodes: 'all' | number
-  }
+  readonly 'version:upgrade': FaultPlans['version:downgrade']
   /** Kills nodes and deletes their data. */
-  readonly wipe: {
-    readonly targets: Targets
-    readonly force?: true
-  }
+  readonly wipe: FaultPlans['membership:replace']
   /** Another name for `clock-jump`. */
   readonly 'clock-skew': FaultPlans['clock-jump']
   /** Another name for `partition`. */
